@@ -146,6 +146,13 @@ await t.test('targeting keeps what it cannot show, and hostile names stay text',
   await button(page, 'Add a rule').click()
   await button(page, 'Continue').click()
   await page.getByText('Name the attribute').waitFor()
+  await page.getByText('without your edits').waitFor()
+  await page.getByLabel('Users whose').last().fill('plan')
+  await page.getByLabel('is one of').last().fill('pro')
+  await page.getByLabel('Percent of them').nth(1).fill('0')
+  await page.getByText('by your edited rules').waitFor()
+  await tryUser(page, { 'User id': 'u1', plan: 'pro' })
+  await answer.getByText('Rule 4 decides').waitFor()
   approve(harness, await proposeRule(page, flagPath, 'customer', 'globex, initech'))
   t.same(harness.value(flagPath), onOff(...rules, customers('globex', 'initech')))
 
@@ -172,6 +179,9 @@ await t.test('a reader without a key sees one page of many flags, and finds one'
 await t.test('a flag is added to another environment with its variants, and off', async (t) => {
   const harness = shopWith({ [staged]: colours(share(20, 'red')) })
   const { page } = await onPhone(t, harness, '/flags')
+  await cellOf(page, flagPath).getByRole('link', { name: 'Promote it to here' }).click()
+  await page.getByRole('checkbox', { name: flagPath, checked: true }).waitFor()
+  await go(page, '/flags')
   await cellOf(page, flagPath).getByRole('link', { name: 'Add it here' }).click()
   await button(page, 'Continue').click()
   await page.getByText('All users get grey').waitFor()

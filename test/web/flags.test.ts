@@ -1,7 +1,7 @@
 /** Flags on the page: their words in a review, their steps as buttons, and malformed ones. */
 import t from 'tap'
 import { customers, flagPath, onOff, share } from '../domain/flags/examples.js'
-import { hour } from '../support/state-machine/harness.js'
+import { hour, json, policy, rule } from '../support/state-machine/harness.js'
 import { diffVerified } from './browser.js'
 import { allow, button, checkOnPhone, go, onPhone, shop } from './routine-harness.js'
 
@@ -29,7 +29,9 @@ await t.test(
       .getByText('Flag checkout: 10 % to 50 % of users; adds the customer globex.')
       .waitFor()
     await page.getByText('The flag /prod/shop/flags/search is malformed.').waitFor()
-    await page.getByText('The steps of the standing approval checkout keep other rules').waitFor()
+    await page
+      .getByText('The standing approval checkout needs renewing after this change')
+      .waitFor()
     await checkOnPhone(t, page, 'flag-review')
   },
 )
@@ -48,9 +50,61 @@ await t.test('a step is a button, until the rules of its flag change', async (t)
   await go(page, `/value?path=${flagPath}`)
   await page.getByText('Flag checkout: adds the customer globex.').waitFor()
   await go(page, '/standing')
-  await button(page, 'Set to 10 % of users').click()
-  await page.getByText('so they need renewing').waitFor()
-  t.same(harness.value(flagPath), withGlobex)
+  await page.getByText('needs renewing', { exact: true }).waitFor()
+  t.ok(await button(page, 'Set to 10 % of users').isDisabled())
+  await checkOnPhone(t, page, 'flag-outdated-switch')
+  await button(page, 'Turn off for all users').click()
+  await page.getByText(`${flagPath} is off for all users`).waitFor()
+
+  for (const view of ['/flags', `/flag?path=${flagPath}&set=50%25`, `/flag?path=${flagPath}`]) {
+    await go(page, '/key')
+    await page.getByRole('link', { name: 'Renew …' }).waitFor({ state: 'detached' })
+    await go(page, view)
+    await page.getByRole('link', { name: 'Renew …' }).waitFor()
+    t.notMatch(await page.locator('main').textContent(), 'Create a switch', view)
+    t.equal(await button(page, '50 %').count(), 0)
+  }
+  await page.getByText('needs renewing', { exact: true }).waitFor()
+  await checkOnPhone(t, page, 'flag-outdated')
+})
+
+await t.test('a kill switch says what it keeps, and which change it closes', async (t) => {
+  const harness = shopWithFlag()
+  const { changeId } = harness.propose({
+    by: 'alice',
+    title: 'Globex',
+    set: { [flagPath]: withGlobex },
+  })
+  harness.propose({ by: 'alice', title: 'Another flag', set: { [`${flagPath}2`]: true } })
+  const { page } = await onPhone(t, harness, `/flag?path=${flagPath}`)
+  await button(page, 'Turn off for all users').click()
+  const dialog = page.getByRole('dialog')
+  await dialog.getByText('Flag checkout: turns it off for all users').waitFor()
+  const text = await dialog.textContent()
+  t.match(text, /Its rules are kept.*The waiting change Globex then goes stale/)
+  t.notMatch(text, /becomes a boolean|Another flag/)
+  await checkOnPhone(t, page, 'flag-kill')
+  await button(dialog, 'Sign and apply').click()
+  await page.getByRole('link', { name: 'Signed and active' }).waitFor()
+  t.equal(harness.state(changeId), 'STALE')
+})
+
+await t.test('lists of values and services say who gets what', async (t) => {
+  const harness = shopWithFlag()
+  const staging = { '/sys/policies/staging': json(policy(rule('staging', ['/staging/**']))) }
+  harness.carry({ by: 'alice', kind: 'policy', set: staging }, ['bob', 'carol'])
+  harness.carry({ by: 'alice', set: { '/staging/shop/flags/checkout': withGlobex } }, [
+    'bob',
+    'carol',
+  ])
+  const { page } = await onPhone(t, harness, '/values?prefix=/prod/shop/flags/')
+  const words = '10 % of users get on. Users with customer acme get on. All other users get off'
+  await page.getByRole('table', { name: 'Values' }).getByText(words).waitFor()
+  await checkOnPhone(t, page, 'flag-values')
+  await go(page, '/services')
+  await page.getByText(`flags/checkout (${words})`).waitFor()
+  await go(page, '/services/shop?show=differences')
+  await page.getByRole('table', { name: 'How prod differs' }).getByText(words).waitFor()
 })
 
 await t.test('the form refuses a malformed flag', async (t) => {

@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { asksForDeviceBound, isOpen } from '../../core/approval/index.js'
 import type { Refusal } from '../../base/errors.js'
+import { groupedBy } from '../../base/grouped-by.js'
 import { firstFew } from '../../base/wording.js'
 import {
   awaitedChanges,
@@ -98,7 +99,11 @@ function RequiredApprovals({
   verb,
 }: Pick<Explanation, 'seats' | 'floor'> & { readonly verb: string }) {
   const person = useSigner()?.person ?? ''
-  const groups = groupApprovals(requiredApprovals)
+  // One approval counts for every rule, so rules that ask for the same are shown once.
+  const alike = groupedBy(groupApprovals(requiredApprovals), ({ first, ...people }) =>
+    JSON.stringify([first.line, first.group, people]),
+  )
+  const groups = [...alike.values()].flatMap(([one]) => one ?? [])
   return (
     <>
       {groups.map(({ first: { policy, rule, line, group }, filledBy, empty, candidates }) => (

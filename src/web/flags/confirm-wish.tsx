@@ -1,19 +1,20 @@
 /** Shows what a toggle or step would write under a switch, and signs it. */
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { flagKeyOf } from '../../domain/flags/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { flagKeyOf, readRuled } from '../../domain/flags/index.js'
+import { escapeLine, valueIn } from '../../domain/wording/review/index.js'
 import { Differences } from '../changes/differences.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
 import type { Signer } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Notice, submitTo } from '../parts/layout.js'
+import { TitleLink } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useAttempt } from '../settled.js'
 import { signUse } from '../standing/sign-use.js'
 import { requestOfPlan, wishText, type CoveredWish } from './wishes.js'
 
 export function ConfirmWish({
-  covered: { path, wish, plan, approval },
+  covered: { path, wish, plan, approval, overtaken },
   signer,
   close,
 }: {
@@ -29,6 +30,7 @@ export function ConfirmWish({
   useLayoutEffect(() => dialog.current?.showModal(), [])
   const { entry, value } = plan
   const { lasts, stages } = approval.document
+  const hadRules = (readRuled(plan.path, valueIn(entry?.content))?.rules.length ?? 0) > 0
   const isStuck = isStuckBy(obstacle, isBusy)
   const sign = async (): Promise<void> => {
     const seen = new Map(entry === undefined ? [] : [[plan.path, entry]])
@@ -55,6 +57,9 @@ export function ConfirmWish({
       <form onSubmit={submitTo(() => !isBusy && attempt(sign))}>
         <h2 id="flag-question">{wishText(wish, escapeLine(flagKeyOf(path)))}?</h2>
         <Differences diff={[difference]} findings={[]} />
+        {wish === 'off' && hadRules && (
+          <p>Its rules are kept, and apply again when it is turned back on.</p>
+        )}
         <p>
           The switch <strong>{escapeLine(approval.name)}</strong> lets you do this alone.{' '}
           {stages === 'none' ? 'It takes effect when you sign.' : 'Its stages begin when you sign.'}
@@ -65,6 +70,12 @@ export function ConfirmWish({
             Setting a value that not all replicas have yet pauses its rollout.
           </Notice>
         )}
+        {overtaken.map((change) => (
+          <Notice key={change.changeId} tone="warn">
+            The waiting change <TitleLink of={change} /> then goes stale, and must be proposed and
+            approved again.
+          </Notice>
+        ))}
         {isStuck ? <Unconfirmed /> : <CannotSign obstacle={obstacle} />}
         {failure !== null && (
           <>

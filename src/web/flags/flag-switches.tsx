@@ -41,6 +41,7 @@ export function FlagSwitches(props: SwitchesProps) {
       </Panel>
       <ApprovalRows
         title="Switches"
+        path={props.stored.path}
         approvals={approvals.filter((approval) => allowedFor(path, approval).length > 0)}
       />
     </>

@@ -12,15 +12,18 @@ import { TwoSteps } from '../parts/two-steps.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo, type Query } from '../routes.js'
 import { useRefreshed, useSettled, useValuesVersion } from '../settled.js'
+import { NeedsRenewing } from '../standing/needs-renewing.js'
+import { useOutdatedSteps } from '../standing/outdated-steps.js'
 import { mayChoose, useStandingList } from '../standing/standing-list.js'
 import { ComposedProposal, type ComposedWrite } from '../values/composed-proposal.js'
 import { FlagControls } from './flag-controls.js'
-import { approvedSteps, flagNow } from './flag-now.js'
+import { approvedSteps, flagNow, pathsOfFlag } from './flag-now.js'
 import { FlagSwitches } from './flag-switches.js'
 import { NewFlag } from './new-flag.js'
 import { readFlag, type ReadFlag } from './read-flag.js'
+import { SwitchAdvice } from './switch-advice.js'
 import { Targeting } from './targeting.js'
-import { TryUser } from './try-user.js'
+import { TryUser, type TriedDraft } from './try-user.js'
 import { useWish } from './use-wish.js'
 import { Waiting } from './waiting.js'
 import { planWish, wishText } from './wishes.js'
@@ -59,14 +62,7 @@ function WishProposal({ path, wish }: { readonly path: string; readonly wish: st
               before={before}
               otherwise={`${wishText(wish, path)} for all users.`}
             />
-            <p class="quiet">
-              {wish === 'off' && hadRules
-                ? 'Turning it off by a proposal removes its rules. A kill switch keeps them, and needs no review when it is used. '
-                : 'With a switch, one person can make such a change at once. '}
-              <a href={linkTo(['switch'], { path, kind: wish === 'off' ? 'kill' : '' })}>
-                Create a switch
-              </a>
-            </p>
+            <SwitchAdvice {...{ path, wish, hadRules }} value={write.value} />
           </ComposedProposal>
         )
       }}
@@ -107,6 +103,8 @@ function Panels({ path, value, stored, waiting }: ReadFlag & { readonly path: st
   const [edited, setEdited] = useState<ComposedWrite>()
   const approvals = standing.kind === 'ready' ? standing.value.approvals : undefined
   const usable = (approvals ?? []).filter((approval) => mayChoose(approval, person))
+  const outdated = useOutdatedSteps(approvals ?? [], pathsOfFlag(path), JSON.stringify(value))
+  const [draft, setDraft] = useState<TriedDraft>()
   const flag = flagNow(path, value, stored?.flag.variants)
   const canSign = obstacle === null
   const before = hasVariants(value) && stored?.path !== path ? value['rules'] : value
@@ -132,8 +130,9 @@ function Panels({ path, value, stored, waiting }: ReadFlag & { readonly path: st
           >
             <FlagControls
               {...{ path, value, flag, canSign, wishing }}
-              steps={approvedSteps(path, usable)}
+              steps={approvedSteps(path, usable, outdated)}
             />
+            <NeedsRenewing outdated={outdated} />
             <Waiting changes={waiting} />
             {wishing.outcome}
           </Panel>
@@ -143,14 +142,20 @@ function Panels({ path, value, stored, waiting }: ReadFlag & { readonly path: st
               <a href={linkTo(['propose'], { path })}>Edit its value</a>
             </Notice>
           ) : (
-            <Targeting {...{ path, stored }} current={before} now={flag} propose={setEdited} />
+            <Targeting
+              {...{ path, stored }}
+              current={before}
+              now={flag}
+              propose={setEdited}
+              tryOut={setDraft}
+            />
           )}
         </div>
         <div class="stack">
           {approvals !== undefined && stored !== undefined && (
             <FlagSwitches {...{ path, stored, approvals, usable, canSign, wishing }} now={flag} />
           )}
-          <TryUser path={path} value={value} />
+          <TryUser {...{ path, value, draft }} />
         </div>
       </div>
     </TwoSteps>

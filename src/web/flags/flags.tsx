@@ -10,17 +10,22 @@ import { useAnswer } from '../http.js'
 import { CannotSign, useObstacles } from '../keys/can-sign.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered, Empty } from '../parts/answered.js'
+import { onDemand } from '../parts/on-demand.js'
 import { Notice, PageHeader, Panel } from '../parts/layout.js'
 import { Table, type Column } from '../parts/table.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
 import { PageLinks } from '../services/paged.js'
+import { NeedsRenewing } from '../standing/needs-renewing.js'
+import { useOutdatedSteps } from '../standing/outdated-steps.js'
 import { mayChoose, useStandingList } from '../standing/standing-list.js'
 import { useLive } from '../store.js'
 import { FlagControls } from './flag-controls.js'
-import { allowedFor, approvedSteps, flagNow } from './flag-now.js'
+import { allowedFor, approvedSteps, flagNow, pathsOfFlag } from './flag-now.js'
 import { useWish } from './use-wish.js'
 import { Waiting } from './waiting.js'
+
+const PromoteLink = onDemand(async () => (await import('./promote-link.js')).PromoteLink)
 
 const columnsMax = 4
 const linesInCellMax = 4
@@ -64,7 +69,7 @@ export function Flags({ query: { q = '', page = '' } }: { readonly query: Query 
             />
           </div>
           <Answered answer={last.current}>
-            {(list) => <Listing {...{ list, q, usable }} canSign={obstacle === null} />}
+            {(list) => <Listing {...{ list, q, approvals, usable }} canSign={obstacle === null} />}
           </Answered>
         </div>
       )}
@@ -91,6 +96,7 @@ function FirstFlag() {
 }
 
 interface Powers {
+  readonly approvals: readonly StandingView[]
   /** The switches that this person can use. */
   readonly usable: readonly StandingView[]
   readonly canSign: boolean
@@ -114,7 +120,7 @@ function Listing({
           .map((cell) => (
             <Cell
               key={cell.path}
-              like={cells.find(({ state }) => state === 'set')?.path}
+              others={cells.filter(({ state }) => state === 'set')}
               cell={cell}
               isShared={names.length > 1}
               {...powers}
@@ -178,19 +184,22 @@ const stateTexts = {
 
 function Cell({
   cell,
-  like,
+  others,
   isShared,
+  approvals,
   usable,
   canSign,
 }: {
   readonly cell: FlagCell
-  /** The same flag in another environment. */
-  readonly like: string | undefined
+  /** The same flag in the environments that have it. */
+  readonly others: readonly FlagCell[]
   readonly isShared: boolean
 } & Powers) {
   const { path, environment, state, value = null, isRollingOut, waiting } = cell
   const wishing = useWish(path)
+  const outdated = useOutdatedSteps(approvals, pathsOfFlag(path), JSON.stringify(value))
   const hasSwitch = usable.some((approval) => allowedFor(path, approval).length > 0)
+  const isMissing = state === 'unset' && waiting.length === 0
   const flags = flagsFolderOf(path) ?? ''
   const place = { folder: flags.slice(0, -flagsFolder.length), name: path.slice(flags.length) }
   return (
@@ -202,21 +211,23 @@ function Cell({
         <FlagControls
           {...{ path, value, canSign, wishing }}
           flag={flagNow(path, value)}
-          steps={approvedSteps(path, usable)}
+          steps={approvedSteps(path, usable, outdated)}
           linesMax={linesInCellMax}
         />
       ) : (
         <p class="quiet">{stateTexts[state]}</p>
       )}
+      <NeedsRenewing outdated={outdated} />
       <Waiting changes={waiting} />
       {wishing.outcome}
       <p class="flag-foot">
         {state !== 'unset' && <a href={linkTo(['flag'], { path })}>Targeting and switches</a>}
-        {state === 'unset' && waiting.length === 0 && (
-          <a href={linkTo(['flag'], { ...place, like })}>Add it here</a>
+        {isMissing && others.length > 0 && <PromoteLink path={path} sources={others} />}
+        {isMissing && (
+          <a href={linkTo(['flag'], { ...place, like: others[0]?.path })}>Add it here</a>
         )}
         {isRollingOut && <span class="tag">rolling out</span>}
-        {hasSwitch && <span class="tag">you have a switch</span>}
+        {hasSwitch && outdated.length === 0 && <span class="tag">you have a switch</span>}
       </p>
     </div>
   )

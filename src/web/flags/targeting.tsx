@@ -1,5 +1,5 @@
 /** The editor of a flag's rules. */
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { canonicalText, type Json } from '../../core/signing/index.js'
 import {
   hasVariants,
@@ -21,6 +21,7 @@ import {
   type Condition,
   type RuleDraft,
 } from './rule-drafts.js'
+import type { TriedDraft } from './try-user.js'
 
 interface TargetingProps {
   readonly path: string
@@ -29,6 +30,8 @@ interface TargetingProps {
   readonly current: Json | undefined
   readonly now: Targeted | undefined
   readonly propose: (write: ComposedWrite) => void
+  /** Gets the rules while they are edited, and undefined otherwise. */
+  readonly tryOut: (draft: TriedDraft | undefined) => void
 }
 
 interface Draft {
@@ -50,7 +53,7 @@ function valueOf({ base: { value }, rules, otherwise }: Draft): Json {
 }
 
 export function Targeting(props: TargetingProps) {
-  const { path, stored, current, propose } = props
+  const { path, stored, current, propose, tryOut } = props
   const [fresh, setFresh] = useState(() => draftOf(props))
   const [edited, setEdited] = useState<Draft>()
   const [isChecked, setChecked] = useState(false)
@@ -62,6 +65,7 @@ export function Targeting(props: TargetingProps) {
   const isSound = rules.every((rule) => problemOf(rule) === undefined)
   const isSetAside =
     stored.flag.rules.length > 0 && canonicalText(current ?? []) !== canonicalText(stored.value)
+  useEffect(() => tryOut(edited && (isSound ? { value: valueOf(edited) } : 'unfinished')), [edited])
   const setRules = (next: readonly RuleDraft[]): void => setEdited({ ...draft, rules: next })
   const submit = (): void => {
     setChecked(true)

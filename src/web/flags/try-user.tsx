@@ -1,7 +1,13 @@
 /** Evaluates a flag for one user, in the browser and with the code that programs use. */
 import { useState } from 'preact/hooks'
-import type { Json } from '../../core/signing/index.js'
-import { decidingRuleOf, evaluateFlag, flagKeyOf, readRuled } from '../../domain/flags/index.js'
+import type { Json, JsonObject } from '../../core/signing/index.js'
+import {
+  decidingRuleOf,
+  evaluateFlag,
+  flagKeyOf,
+  readRuled,
+  withRules,
+} from '../../domain/flags/index.js'
 import { ruleText } from '../../domain/wording/documents/index.js'
 import { contentLine, escapeLine } from '../../domain/wording/review/index.js'
 import { Field, Panel } from '../parts/layout.js'
@@ -14,7 +20,17 @@ interface TryProps {
   readonly value: Json
 }
 
-export function TryUser({ path, value }: TryProps) {
+/** The flag as it is being edited, or only its rules if it is stored as a folder. */
+export type TriedDraft = { readonly value: Json } | 'unfinished'
+
+export function TryUser({
+  path,
+  value: current,
+  draft,
+}: TryProps & { readonly draft: TriedDraft | undefined }) {
+  const edited = typeof draft === 'object' ? draft.value : current
+  const isList = typeof draft === 'object' && Array.isArray(edited)
+  const value = isList ? withRules(current, edited as readonly JsonObject[]) : edited
   const [typed, setTyped] = useState<ReadonlyMap<string, string>>(new Map())
   const rules = readRuled(path, value)?.flag?.rules ?? []
   const named = new Set([idAttribute, ...rules.flatMap(({ match }) => match.map(([name]) => name))])
@@ -23,6 +39,13 @@ export function TryUser({ path, value }: TryProps) {
   return (
     <Panel title="What does this user get?">
       <div class="stack">
+        {draft !== undefined && (
+          <p class="quiet">
+            {draft === 'unfinished'
+              ? 'A rule is unfinished, so this is by the flag as it is now, without your edits.'
+              : 'This is by your edited rules, which are not in effect yet.'}
+          </p>
+        )}
         {attributes.map((name) => (
           <Field key={name} label={name === idAttribute ? 'User id' : escapeLine(name)}>
             <input

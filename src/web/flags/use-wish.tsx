@@ -26,11 +26,15 @@ export function useWish(path: string): Wishing {
     if (signer === null || isBusy) return
     setChangeId(undefined)
     attempt(async () => {
-      const { findCover, planWish } = await import('./wishes.js')
+      const { findCover, findOvertaken, planWish } = await import('./wishes.js')
       const plan = await planWish(path, wish)
-      const approval = await findCover(plan, signer.person)
+      const [approval, overtaken] = await Promise.all([
+        findCover(plan, signer.person),
+        // A kill switch must work even if the changes cannot be listed.
+        findOvertaken(plan).catch(() => []),
+      ])
       if (approval === undefined) location.assign(linkTo(['flag'], { path, set: wish }))
-      else setCovered({ path, wish, plan, approval })
+      else setCovered({ path, wish, plan, approval, overtaken })
     })
   }
   const close = (signed?: string): void => {

@@ -1,4 +1,5 @@
 /** Turns a click on a flag's toggle or percentage into a write, with the code of `propose --set`. */
+import { openStates } from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
 import { findUses, readCurrent, readStoredFlag } from '../../client/api/in-browser.js'
 import { withFlagWords } from '../../client/changes/index.js'
@@ -11,6 +12,7 @@ import {
   type StoredFlag,
 } from '../../domain/flags/index.js'
 import type { EntryView, StandingView } from '../../domain/queries/index.js'
+import type { FlagCell } from '../../server/api/admin/index.js'
 import { nodeClient } from '../node-client.js'
 import { mayChoose } from '../standing/standing-list.js'
 
@@ -27,6 +29,8 @@ export interface CoveredWish {
   readonly wish: string
   readonly plan: Planned
   readonly approval: StandingView
+  /** The open changes that the write makes stale. */
+  readonly overtaken: FlagCell['waiting']
 }
 
 /** `wish` is `on`, `off` or a percentage such as `50%`. */
@@ -72,6 +76,22 @@ export async function findCover(plan: Planned, person: string): Promise<Standing
   return uses
     .flatMap(({ approval }) => list.approvals.filter(({ name }) => name === approval.name))
     .find((view) => mayChoose(view, person))
+}
+
+const overtakenMax = 10
+
+/** Returns the open changes that write the same path. */
+export async function findOvertaken({ path }: Planned): Promise<FlagCell['waiting']> {
+  const filter = { states: openStates, prefix: path, limit: overtakenMax }
+  const { value: open } = await nodeClient.listChanges(filter)
+  // A listed change has only its first few paths.
+  const writes = await Promise.all(
+    open.map(
+      async ({ changeId, paths }) =>
+        paths.includes(path) || (await nodeClient.getChange(changeId)).value.paths.includes(path),
+    ),
+  )
+  return open.filter((_, at) => writes[at])
 }
 
 /** Returns a phrase such as "Turn off checkout". */

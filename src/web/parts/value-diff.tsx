@@ -146,7 +146,7 @@ function PlainDiff(props: Props & { readonly warning: string | undefined }) {
       <p class="diff-place" title={hasRevision ? `Replaces index ${modRevision}` : undefined}>
         <PathLabel path={path} href={href} isKnown={isKnown} />
         {note !== undefined && <span class="tag">{note}</span>}
-        {edit !== 'unchanged' && <Remarks {...difference} />}
+        {edit !== 'unchanged' && sentences === undefined && <Remarks {...difference} />}
       </p>
       {unverified !== undefined && (
         <p class="diff-unverified">{unverifiedText(unverified, edit === 'deleted')}</p>

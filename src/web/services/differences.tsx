@@ -1,4 +1,5 @@
 /** The settings in which each environment of a service differs from the one that it is promoted from. */
+import { flagSummaryOfJson } from '../../domain/wording/documents/index.js'
 import {
   environmentText,
   escapeJson,
@@ -40,8 +41,11 @@ export function Differences({ service }: { readonly service: ServiceDetail }) {
             keyOf={({ path }) => path}
             columns={[
               { title: 'Setting', of: nameOf },
-              { title: from, of: ({ sourceValue }) => <Side value={sourceValue} /> },
-              { title: to, of: ({ value }) => <Side value={value} /> },
+              {
+                title: from,
+                of: ({ path, sourceValue }) => <Side path={path} value={sourceValue} />,
+              },
+              { title: to, of: ({ path, value }) => <Side path={path} value={value} /> },
             ]}
           />
         )}
@@ -62,6 +66,8 @@ export function Differences({ service }: { readonly service: ServiceDetail }) {
   })
 }
 
-function Side({ value }: { readonly value: string | undefined }) {
-  return value === undefined ? <span class="quiet">not set</span> : <code>{escapeJson(value)}</code>
+function Side({ path, value }: { readonly path: string; readonly value: string | undefined }) {
+  if (value === undefined) return <span class="quiet">not set</span>
+  const flag = flagSummaryOfJson(path, value)
+  return flag === undefined ? <code>{escapeJson(value)}</code> : <span>{flag}</span>
 }

@@ -17,10 +17,12 @@ import { shortTimeText } from '../parts/units.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
 import { nodeClient } from '../node-client.js'
-import { useAttempt, useRefreshed } from '../settled.js'
+import { useAttempt, useRefreshed, useValuesVersion } from '../settled.js'
 import { ActionButton } from './action-button.js'
 import { ApprovalState } from './approval-state.js'
 import { Choice, Current, type ChosenValue } from './choice.js'
+import { NeedsRenewing } from './needs-renewing.js'
+import { useOutdatedSteps } from './outdated-steps.js'
 import { signUse } from './sign-use.js'
 import { mayChoose } from './standing-list.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
@@ -51,6 +53,7 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
     ])
     return { current: entries, warnings: value.warnings ?? [], arrival: arrivalTexts(value) }
   }, [version, clicks, signer?.keyId].join())
+  const outdated = useOutdatedSteps([approval], paths, useValuesVersion())
   const warning = standingWarning(approval, Date.now())
   const canSuspend =
     signer !== null &&
@@ -61,8 +64,9 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
     <section class="panel stack standing-card" aria-label={name}>
       <header>
         <h2>{name}</h2>
-        <ApprovalState approval={approval} />
+        <ApprovalState {...{ approval, outdated }} />
       </header>
+      <NeedsRenewing outdated={outdated} />
       <p>{standingText(document, shortTimeText)}</p>
       {stepsTexts({ ...document, choices }).map((text) => (
         <p key={text} class="quiet">
@@ -87,6 +91,7 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
                     choice={choice}
                     approval={approval}
                     current={current}
+                    outdated={outdated.map(({ path }) => path)}
                     reread={() => setClicks((count) => count + 1)}
                   />
                 ))}
@@ -99,12 +104,14 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
       <div class="standing-foot">
         <a href={linkTo(['changes', changeId])}>Approved by {escapeLine(approvers.join(', '))}</a>
         <div class="buttons">
-          <a
-            class={warning === undefined ? 'button' : 'button first'}
-            href={linkTo(['switch'], { renew: name })}
-          >
-            Renew …
-          </a>
+          {outdated.length === 0 && (
+            <a
+              class={warning === undefined ? 'button' : 'button first'}
+              href={linkTo(['switch'], { renew: name })}
+            >
+              Renew …
+            </a>
+          )}
           {canSuspend && <ActionButton changeId={changeId} action="reject" label="Suspend …" />}
         </div>
       </div>
@@ -116,10 +123,12 @@ function UsableChoice({
   approval,
   choice,
   current,
+  outdated,
   reread,
 }: CardProps & {
   readonly choice: readonly AllowedValues[]
   readonly current: ReadonlyMap<string, EntryView>
+  readonly outdated: readonly string[]
   readonly reread: () => void
 }) {
   const { lasts, stages } = approval.document
@@ -144,6 +153,7 @@ function UsableChoice({
         choice={choice}
         current={current}
         lasts={lasts}
+        outdated={outdated}
         choose={isOffered ? choose : undefined}
       />
       {isOffered && isRollingOut && stages === 'none' && (

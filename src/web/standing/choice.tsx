@@ -6,7 +6,7 @@ import {
   isSameWritten,
   valueIn as valueOf,
 } from '../../domain/wording/review/index.js'
-import { hasVariants, readRuled } from '../../domain/flags/index.js'
+import { hasVariants, isUnderFlags, readRuled, stepOf } from '../../domain/flags/index.js'
 import {
   allowedText,
   flagStateTexts,
@@ -28,6 +28,8 @@ interface ChoiceProps {
   readonly current: ReadonlyMap<string, EntryView>
   /** How long a use lasts, if it ends by itself. */
   readonly lasts: string | undefined
+  /** The paths whose steps need renewing. */
+  readonly outdated: readonly string[]
   /** Undefined for a person who cannot use the approval. */
   readonly choose: ((values: readonly ChosenValue[]) => void) | undefined
 }
@@ -68,18 +70,25 @@ function NumberedValues({ allowed }: { readonly allowed: ListedValues }) {
   )
 }
 
+/** The value of a variant is only a part of a flag. */
+const isOnOrOff = (path: string, value: Json | undefined): boolean =>
+  typeof value === 'boolean' && isUnderFlags(path) && !path.includes('/variants/')
+
 function currentText({ path, content }: EntryView): string {
   const value = valueOf(content)
+  if (isOnOrOff(path, value)) return `${value === true ? 'on' : 'off'} for all users`
   const words = hasVariants(value) ? flagStateTexts(path, value)?.join('. ') : undefined
   return (value === undefined ? undefined : stepText(path, value)) ?? words ?? contentLine(content)
 }
 
-export function Choice({ choice, current, lasts, choose }: ChoiceProps) {
+export function Choice({ choice, current, lasts, outdated, choose }: ChoiceProps) {
   const [problem, setProblem] = useState<string | null>(null)
   // A value that only some units have can still be set for all.
   const isCurrent = ({ path, value }: ChosenValue): boolean =>
     current.get(path)?.rollout === undefined &&
     isSameWritten(current.get(path)?.content, { kind: 'value', value })
+  const isOutdated = ({ path, value }: ChosenValue): boolean =>
+    outdated.includes(path) && stepOf(path, value) !== undefined
   const submit = (given: FormData): void => {
     const values = choice.map((allowed) => ({ path: allowed.path, value: valueIn(given, allowed) }))
     const wrong = choice.find((allowed) => !allowsValue(allowed, valueIn(given, allowed)))
@@ -114,10 +123,16 @@ export function Choice({ choice, current, lasts, choose }: ChoiceProps) {
                     class="first"
                     name={only.path}
                     value={at}
-                    disabled={isCurrent({ path: only.path, value })}
+                    disabled={[isCurrent, isOutdated].some((is) => is({ path: only.path, value }))}
                   >
                     <span>
-                      Set to <code>{valueText(only, at)}</code>
+                      {isOnOrOff(only.path, value) ? (
+                        `Turn ${value === true ? 'on' : 'off'} for all users`
+                      ) : (
+                        <>
+                          Set to <code>{valueText(only, at)}</code>
+                        </>
+                      )}
                       {length}
                     </span>
                   </button>

@@ -1,18 +1,14 @@
 /** Signs a choice under a standing approval. It has no preview, which would cost a second touch of a passkey. */
 import { CountersignError } from '../../base/errors.js'
-import {
-  composeProposal,
-  readStoredFlag,
-  requestOfUse,
-  type ProposalRequest,
-} from '../../client/api/in-browser.js'
-import { flagOfRulesPath, isStepOf, stepOf } from '../../domain/flags/index.js'
-import { listedFlagOf, outdatedStepsReason } from '../../domain/wording/documents/index.js'
+import { composeProposal, requestOfUse, type ProposalRequest } from '../../client/api/in-browser.js'
+import { stepOf } from '../../domain/flags/index.js'
+import { outdatedStepsReason } from '../../domain/wording/documents/index.js'
 import type { EntryView, StandingView } from '../../domain/queries/index.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'
 import { nodeClient } from '../node-client.js'
 import { valueIn } from '../settled.js'
 import { withRequiredStages } from '../values/required-stages.js'
+import { findOutdatedSteps } from './outdated-steps.js'
 
 interface Use {
   readonly approval: StandingView
@@ -32,19 +28,13 @@ export async function signUse(use: Use): Promise<Submitted> {
 
 /** A button shows no difference, so it must not bring back rules that a flag has lost since its steps were approved. */
 async function refuseOutdatedSteps({ approval, request }: Use): Promise<void> {
-  const listed = (approval.document.choices ?? []).flat()
-  for (const op of request.ops) {
-    const { path } = op
-    const step = 'value' in op ? stepOf(path, op.value) : undefined
-    const isNamedByShare = listed.some(
-      (one) => one.path === path && listedFlagOf(one) !== undefined,
-    )
-    if (step === undefined || !isNamedByShare) continue
-    const stored = await readStoredFlag(nodeClient, flagOfRulesPath(path) ?? path)
-    if (stored?.path !== path || isStepOf(path, step, stored.value)) continue
-    const why = outdatedStepsReason(approval.name, path)
-    throw new CountersignError('NOT_COVERED', `Nothing was signed. ${why}`)
-  }
+  const paths = request.ops.flatMap((op) =>
+    'value' in op && stepOf(op.path, op.value) !== undefined ? op.path : [],
+  )
+  const [outdated] = await findOutdatedSteps([approval], paths)
+  if (outdated === undefined) return
+  const why = outdatedStepsReason(outdated.name, outdated.path)
+  throw new CountersignError('NOT_COVERED', `Nothing was signed. ${why}`)
 }
 
 async function attempt(

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import { isId, standingPathOf, type StandingApproval } from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
-import { readTerms, titleOfTerms, type TermOptions } from '../../client/changes/index.js'
+import { readTerms, type TermOptions } from '../../client/changes/index.js'
 import { asJson } from '../../core/signing/index.js'
 import { standingText, stepsTexts } from '../../domain/wording/documents/index.js'
 import { escapeLine } from '../../domain/wording/review/index.js'
@@ -119,7 +119,7 @@ function SwitchForm({ subject, isKill }: { readonly subject: Subject; readonly i
   const proposal = composed && (
     <ComposedProposal
       write={{ path: standingPathOf(composed.name), value: asJson(composed.document) }}
-      title={titleOfTerms(composed.name, earlier !== undefined)}
+      title={`${earlier === undefined ? 'Add' : 'Renew'} the switch ${composed.name}`}
     >
       <Terms document={composed.document} />
       {composed.remarks.map((text) => (

@@ -11,7 +11,6 @@ import {
 } from '../../client/api/in-browser.js'
 import type { ClusterReads } from '../../client/changes/index.js'
 import { isSameWritten, unusableText } from '../../domain/wording/review/index.js'
-import { outdatedStepsReason } from '../../domain/wording/documents/index.js'
 import { readReport } from '../../domain/risk/index.js'
 import type { PreviewAnswer } from '../../server/api/admin/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
@@ -50,7 +49,7 @@ export async function composeCovered(request: Request, composing: Composing): Pr
     replaced === undefined &&
     hasFeature(currentFeatureLevel() ?? 0, 'standingApprovals')
   const { uses, misses } = mayBeChoice
-    ? await findUses(client, request, signer.person, outdatedStepsReason)
+    ? await findUses(client, request, signer.person, { namesOutdated: false })
     : { uses: [], misses: [] }
   const refusals: string[] = []
   for (const { approval: use, request: asUse } of uses) {

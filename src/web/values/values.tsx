@@ -237,9 +237,10 @@ function Content({ row }: { readonly row: Row }) {
       <span class="quiet">{prefix === '/sys/' ? `${many}: people, policies, nodes` : many}</span>
     )
   }
+  const Tag = row.isSealed ? 'span' : 'code'
   return (
     <span class="values-excerpt">
-      {row.isSealed ? <span class="quiet">{row.excerpt}</span> : <code>{row.excerpt}</code>}
+      {row.flag ?? <Tag class={row.isSealed ? 'quiet' : undefined}>{row.excerpt}</Tag>}
       {row.rollout !== undefined && <span class="tag">rolling out</span>}
     </span>
   )

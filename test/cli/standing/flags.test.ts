@@ -57,7 +57,7 @@ await t.test('steps and a kill switch are approved once, and used by one word', 
   t.equal(await use('false'), false)
   t.match(
     await said(`history ${flagPath}`),
-    /all users get the value false; before, [^]*checkout: 10 % to 50 % of users\n/,
+    /turns it off for all users; before, [^]*checkout: 10 % to 50 % of users\n/,
   )
 })
 
@@ -141,7 +141,7 @@ await t.test('steps never bring back rules that were changed after their approva
   t.notMatch(review, '"variants"')
   t.match(
     review,
-    /steps of the standing approval checkout keep other rules.*allow checkout --renew/,
+    /standing approval checkout needs renewing after this change.*allow checkout --renew/,
   )
   await cs(`approve ${id} --as carol`)
   await pass(20 * 60_000)

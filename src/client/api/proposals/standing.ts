@@ -53,12 +53,12 @@ export async function readStandingApprovals(
   })
 }
 
-/** `outdatedText` is for a caller without a terminal, since the default names a command. */
+/** A caller that shows the node's warning about outdated steps turns `namesOutdated` off. */
 export async function findUses<Request extends ProposalRequest>(
   client: Pick<CountersignClient, 'get' | 'list'>,
   request: Request,
   person: Id,
-  outdatedText: typeof outdatedStepsText = outdatedStepsText,
+  { namesOutdated = true } = {},
 ): Promise<FoundUses<Request>> {
   const paths = request.ops.map(({ path }) => path).sort(compareCodeUnits)
   const isPossible = request.target === undefined && !paths.some(isSystemPath)
@@ -74,8 +74,8 @@ export async function findUses<Request extends ProposalRequest>(
     const unfit = whyTermsDiffer(document, request)
     if (ops === undefined) {
       const outdated = request.ops.find((op) => hasOutdatedStep(document, op))
-      if (isNamed && outdated) misses.push(outdatedText(name, outdated.path))
-      else if (isNamed) miss(`only lets you ${actionsText(document)}`)
+      if (isNamed && !outdated) miss(`only lets you ${actionsText(document)}`)
+      if (isNamed && outdated && namesOutdated) misses.push(outdatedStepsText(name, outdated.path))
     } else if (!isNamed) miss(`is only for ${choosersText(document)}`)
     else if (unfit !== undefined) miss(unfit)
     else uses.push({ approval, request: requestOfUse(approval, { ...request, ops }) })

@@ -95,6 +95,6 @@ function warnOfSteps({ governance, logTime }: State, written: KnownValues): read
       return step && onlyVariantOf(ruled) === undefined && !isStepOf(allowed.path, step, value)
     })
     if (outdated === undefined) return []
-    return `The steps of the standing approval ${name} keep other rules of ${outdated.path}, and its users can bring those back alone. Once this change is active, renew the steps: ${renewalCommand(name)}`
+    return `The standing approval ${name} needs renewing after this change, because its percentages were approved with the earlier rules of ${outdated.path}. Until then, anybody who may use it can put those rules back without a review. Once this change is active: ${renewalCommand(name)}`
   })
 }

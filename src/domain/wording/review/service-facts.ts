@@ -11,6 +11,7 @@ import type {
   UpdateProgress,
 } from '../../queries/index.js'
 import { shortCommit, shortDigest } from '../../deployments/index.js'
+import { flagSummaryOfJson } from '../documents/index.js'
 import { escapeJson, escapeLine } from './escape.js'
 import { changeMark, joinPhrases, phrase, type Mark, type Phrase } from './phrase.js'
 import { quotedText } from './rollout-texts.js'
@@ -47,7 +48,7 @@ interface Manner {
   readonly time: TimeText
 }
 
-const briefMax = { lines: 3, title: 60, value: 30 }
+const briefMax = { lines: 3, title: 60, value: 30, flag: 100 }
 
 export function cellFacts(
   { cells }: Pick<ServiceRow, 'cells'>,
@@ -254,11 +255,15 @@ function switchPhrase(
   ].flat()
   const settings = positions.map(({ path, value, end }) => {
     const setting = escapeLine(path.startsWith(folder) ? path.slice(folder.length) : path)
+    const ending = end ? ` (${endText(end, time)})` : ''
+    const flag = value === undefined ? undefined : flagSummaryOfJson(path, value)
+    if (flag !== undefined)
+      return `${setting} (${isBrief ? truncate(flag, briefMax.flag) : flag})${ending}`
     const shown: Phrase =
       value === undefined
         ? 'not set'
         : { as: 'code', text: escapeJson(isBrief ? truncate(value, briefMax.value) : value) }
-    return phrase`${setting} is ${shown}${end ? ` (${endText(end, time)})` : ''}`
+    return phrase`${setting} is ${shown}${ending}`
   })
   return [
     { as: 'name', text: escapeLine(name) },

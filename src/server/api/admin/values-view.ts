@@ -1,7 +1,9 @@
 /** Lists a page of a folder or a search, in steps. The index of paths keeps the cost independent of folder size. */
 import { pushAll } from '../../../base/lists.js'
 import type { Steps } from '../../../base/steps.js'
-import { contentLine, escapeJson } from '../../../domain/wording/review/index.js'
+import { truncate } from '../../../base/wording.js'
+import { flagSummary } from '../../../domain/wording/documents/index.js'
+import { contentLine, escapeJson, valueIn } from '../../../domain/wording/review/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 import type { EntryView, HistoryView } from '../../../domain/queries/index.js'
@@ -20,6 +22,8 @@ export interface ValueRow extends Pick<
   readonly isSealed: boolean
   /** One line of the value, escaped for display. For a sealed value, the line says who can open it. */
   readonly excerpt: string
+  /** Who gets what, if the value is a flag with rules and no word is searched in it. Escaped for display. */
+  readonly flag?: string
 }
 
 export interface FolderRow {
@@ -181,6 +185,7 @@ function rowOf(write: HistoryView | undefined, word = ''): ValueRow | undefined 
   const to = from + excerptLength
   // The cut may split a surrogate pair.
   const part = line.slice(from, to).replace(/\p{Surrogate}/gu, '')
+  const flag = word === '' ? flagSummary(path, valueIn(content)) : undefined
   return {
     path,
     modRevision,
@@ -188,6 +193,7 @@ function rowOf(write: HistoryView | undefined, word = ''): ValueRow | undefined 
     changeId,
     author,
     ...(rollout && { rollout }),
+    ...(flag !== undefined && { flag: truncate(flag, excerptLength) }),
     isSealed: content.kind === 'sealed',
     excerpt: `${from > 0 ? '…' : ''}${part}${to < line.length ? '…' : ''}`,
   }

@@ -70,7 +70,27 @@ await t.test('a change of a flag is said in words', (t) => {
     [
       onOff(share(10)),
       false,
-      'all users get the value false; before, 10 % of users got on; all other users got off; off was false and on was true',
+      'turns it off for all users; before, 10 % of users got on; all other users got off',
+    ],
+    [
+      false,
+      onOff(share(10)),
+      'turns it on: 10 % of users get on; all other users get off; before, it was off for all users',
+    ],
+    [
+      onOff(share(10)),
+      true,
+      'turns it on for all users; before, 10 % of users got on; all other users got off',
+    ],
+    [
+      true,
+      onOff(share(10)),
+      '10 % of users get on; all other users get off; before, it was on for all users',
+    ],
+    [
+      { ...onOff(share(10)), variants: { on: false, off: true } },
+      false,
+      'all users get the value false; before, 10 % of users got on; all other users got off; off was true and on was false',
     ],
     [
       false,

@@ -6,6 +6,7 @@ import {
   hasVariants,
   publicFlagAt,
   readRuled,
+  toggleOf,
   type Ruled,
   type Targeted,
 } from '../../../flags/index.js'
@@ -83,6 +84,8 @@ function replacement(
   is: Ruled | undefined,
   spell: Speller,
 ): readonly string[] {
+  const toggled = toggleClauses({ before, after }, was ?? is, spell)
+  if (toggled !== undefined) return toggled
   const sideOf = (value: Json, ruled: Ruled | undefined, isPast: boolean): readonly string[] =>
     ruled === undefined
       ? [`all users ${isPast ? 'got' : 'get'} the value ${spell.value(value)}`]
@@ -94,6 +97,25 @@ function replacement(
   if (before === undefined) return ['is new', ...now]
   const [first, ...rest] = sideOf(before, was, true)
   return [...now, `before, ${first ?? ''}`, ...rest]
+}
+
+/** Words a change between a boolean and a flag whose variants are only `on` for true and `off` for false. */
+function toggleClauses(
+  { before, after }: Sides<Json>,
+  ruled: Ruled | undefined,
+  spell: Speller,
+): readonly string[] | undefined {
+  const isPast = typeof after === 'boolean'
+  const plain = isPast ? after : before
+  if (typeof plain !== 'boolean' || ruled?.flag === undefined) return undefined
+  if (!isSame(ruled.flag.variants, { on: true, off: false })) return undefined
+  // A flag that nobody has is not turned off, and one that gives it to nobody is not turned on.
+  if (!plain && toggleOf(ruled.flag)?.isOn !== true) return undefined
+  const forAll = `${plain ? 'on' : 'off'} for all users`
+  const [first = '', ...rest] = wholeFlagClauses(ruled, spell, { isPast, listsVariants: false })
+  return isPast
+    ? [`turns it ${forAll}`, `before, ${first}`, ...rest]
+    : [plain ? first : `turns it on: ${first}`, ...rest, `before, it was ${forAll}`]
 }
 
 export function compareFlags(before: Ruled, after: Ruled, spell: Speller): readonly string[] {

@@ -6,6 +6,8 @@ import type { Speller } from './speller.js'
 
 interface Options {
   readonly isPast?: boolean
+  /** False where the names of the variants tell their values. */
+  readonly listsVariants?: boolean
   /** The position of the rule whose percentage differs from step to step. */
   readonly stepAt?: number
 }
@@ -13,7 +15,7 @@ interface Options {
 export function wholeFlagClauses(
   { rules, flag }: Ruled,
   spell: Speller,
-  { isPast = false, stepAt }: Options = {},
+  { isPast = false, listsVariants = true, stepAt }: Options = {},
 ): readonly string[] {
   const [get, is] = isPast ? ['got', 'was'] : ['get', 'is']
   const ofRules = spell.few(rules, (rule, at) => {
@@ -28,6 +30,6 @@ export function wholeFlagClauses(
   return [
     ...ofRules,
     `all ${rules.length === 0 ? '' : 'other '}users ${get} ${spell.name(flag.otherwise)}`,
-    listed(variants),
+    ...(listsVariants ? [listed(variants)] : []),
   ]
 }
