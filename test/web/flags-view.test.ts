@@ -179,12 +179,22 @@ await t.test('a reader without a key sees one page of many flags, and finds one'
 await t.test('a flag is added to another environment with its variants, and off', async (t) => {
   const harness = shopWith({ [staged]: colours(share(20, 'red')) })
   const { page } = await onPhone(t, harness, '/flags')
-  await cellOf(page, flagPath).getByRole('link', { name: 'Promote it to here' }).click()
-  await page.getByRole('checkbox', { name: flagPath, checked: true }).waitFor()
-  await go(page, '/flags')
   await cellOf(page, flagPath).getByRole('link', { name: 'Add it here' }).click()
   await button(page, 'Continue').click()
   await page.getByText('All users get grey').waitFor()
   approve(harness, await propose(page))
   t.same(harness.value(flagPath), { variants: colours()['variants'], otherwise: 'grey' })
+})
+
+await t.test('a missing flag can be promoted where a rule does that', async (t) => {
+  const harness = shopWith({ [staged]: stepAt(10) })
+  const promote = { from: '/staging/', to: '/prod/', stood: '1m' }
+  const set = {
+    '/sys/policies/promoted': json(policy(rule('promoted', ['/prod/**'], { promote }))),
+  }
+  harness.carry({ by: 'alice', kind: 'policy', set }, ['bob', 'carol'])
+  const { page, complaints } = await onPhone(t, harness, '/flags')
+  await cellOf(page, flagPath).getByRole('link', { name: 'Promote it to here' }).click()
+  await page.getByRole('checkbox', { name: flagPath, checked: true }).waitFor()
+  t.same(complaints, [])
 })

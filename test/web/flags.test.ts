@@ -1,7 +1,8 @@
 /** Flags on the page: their words in a review, their steps as buttons, and malformed ones. */
 import t from 'tap'
+import { generateIdentity } from '../../src/client/api/index.js'
 import { customers, flagPath, onOff, share } from '../domain/flags/examples.js'
-import { hour, json, policy, rule } from '../support/state-machine/harness.js'
+import { hour, json, person, policy, rule } from '../support/state-machine/harness.js'
 import { diffVerified } from './browser.js'
 import { allow, button, checkOnPhone, go, onPhone, shop } from './routine-harness.js'
 
@@ -97,6 +98,17 @@ await t.test('lists of values and services say who gets what', async (t) => {
     'bob',
     'carol',
   ])
+  for (const [name, folder] of Object.entries({
+    shop: '/prod/shop',
+    'shop-staging': '/staging/shop',
+  })) {
+    const { recipient } = await generateIdentity()
+    const set = {
+      [`/sys/people/${name}`]: json(person(name, { kind: 'service', scope: [`${folder}/**`] })),
+      [`/sys/services/${name}`]: { name, reads: [folder], calls: [], recipient },
+    }
+    harness.carry({ by: 'alice', set, kind: 'identity' }, ['bob', 'carol'])
+  }
   const { page } = await onPhone(t, harness, '/values?prefix=/prod/shop/flags/')
   const words = '10 % of users get on. Users with customer acme get on. All other users get off'
   await page.getByRole('table', { name: 'Values' }).getByText(words).waitFor()
