@@ -146,6 +146,13 @@ await t.test('targeting keeps what it cannot show, and hostile names stay text',
   await button(page, 'Add a rule').click()
   await button(page, 'Continue').click()
   await page.getByText('Name the attribute').waitFor()
+  await page.getByText('without your edits').waitFor()
+  await page.getByLabel('Users whose').last().fill('plan')
+  await page.getByLabel('is one of').last().fill('pro')
+  await page.getByLabel('Percent of them').nth(1).fill('0')
+  await page.getByText('by your edited rules').waitFor()
+  await tryUser(page, { 'User id': 'u1', plan: 'pro' })
+  await answer.getByText('Rule 4 decides').waitFor()
   approve(harness, await proposeRule(page, flagPath, 'customer', 'globex, initech'))
   t.same(harness.value(flagPath), onOff(...rules, customers('globex', 'initech')))
 
@@ -177,4 +184,17 @@ await t.test('a flag is added to another environment with its variants, and off'
   await page.getByText('All users get grey').waitFor()
   approve(harness, await propose(page))
   t.same(harness.value(flagPath), { variants: colours()['variants'], otherwise: 'grey' })
+})
+
+await t.test('a missing flag can be promoted where a rule does that', async (t) => {
+  const harness = shopWith({ [staged]: stepAt(10) })
+  const promote = { from: '/staging/', to: '/prod/', stood: '1m' }
+  const set = {
+    '/sys/policies/promoted': json(policy(rule('promoted', ['/prod/**'], { promote }))),
+  }
+  harness.carry({ by: 'alice', kind: 'policy', set }, ['bob', 'carol'])
+  const { page, complaints } = await onPhone(t, harness, '/flags')
+  await cellOf(page, flagPath).getByRole('link', { name: 'Promote it to here' }).click()
+  await page.getByRole('checkbox', { name: flagPath, checked: true }).waitFor()
+  t.same(complaints, [])
 })
