@@ -15,7 +15,7 @@ copy_licences() {
     [ ! -e "/usr/share/doc/$owner/copyright" ] || cp "/usr/share/doc/$owner/copyright" "$to/licences/$owner"
   done
   # The image's bill of materials lists these, because its own package database does not.
-  dpkg-query -W -f '${Package} ${Version} ${Architecture} ${source:Package}\n' $owners | sort -u >"$to/debian-packages.txt"
+  dpkg-query -W -f '${Package} ${Version} ${Architecture} ${source:Package} ${source:Version}\n' $owners | sort -u >"$to/debian-packages.txt"
 }
 
 # The image may have another C library, or none. Unlike RUNPATH, an RPATH wins over the image's LD_LIBRARY_PATH.

@@ -55,6 +55,11 @@ export const tools = {
     conda: 'gitea',
     variable: 'GITEA_BIN',
   },
+  scanners: {
+    probe: 'PATH=$SCANNERS_BIN:$PATH; hash osv-scanner grype sqlite3 zip',
+    conda: 'osv-scanner grype sqlite zip',
+    variable: 'SCANNERS_BIN',
+  },
 }
 
 export const isInstalled = (name) => spawnSync('bash', ['-c', tools[name].probe]).status === 0

@@ -9,7 +9,7 @@ import { npmUrl, serialOf } from '../build/bill-of-materials.js'
  * @property {{ metadata: { component: object }, components: object[], dependencies: object[] }} program The bill of materials of the bundles.
  * @property {string} node The version of Node.js.
  * @property {string} debian The version of Debian.
- * @property {string} debianPackages A line for each: name, version, architecture and source package.
+ * @property {string} debianPackages A line for each: name, version, architecture, and the name and version of its source package.
  * @property {{ name: string, version: string }[]} npmPackages Those outside the bundles.
  */
 
@@ -17,22 +17,40 @@ import { npmUrl, serialOf } from '../build/bill-of-materials.js'
 const component = (type, name, version, purl) => ({ type, 'bom-ref': purl, name, version, purl })
 
 /**
+ * Debian's advisories name source packages, such as glibc for libc6. grype reads the source from `upstream`, but
+ * osv-scanner reads only a component's own name and version. So a source that differs in those is a component too.
+ * @type {(lines: string, debian: string) => object[]}
+ */
+function debianComponents(lines, debian) {
+  const packages = (lines.match(/.+/g) ?? []).map((line) => line.split(' '))
+  const installed = new Set(packages.map(([name, version]) => `${name} ${version}`))
+  const fromDebian = (name, version, arch, more) => {
+    const qualifiers = new URLSearchParams({ arch, distro: `debian-${debian}`, ...more })
+    const url = `pkg:deb/debian/${encodeURIComponent(name)}@${encodeURIComponent(version)}`
+    return component('library', name, version, `${url}?${qualifiers}`)
+  }
+  return packages.flatMap(([name, version, arch, source, sourceVersion]) => {
+    const upstream = version === sourceVersion ? source : `${source}@${sourceVersion}`
+    const binary = fromDebian(name, version, arch, { upstream })
+    if (installed.has(`${source} ${sourceVersion}`)) return [binary]
+    return [binary, fromDebian(source, sourceVersion, 'source')]
+  })
+}
+
+/**
  * Returns a list in the format CycloneDX 1.6, as JSON text.
  * @type {(tag: string, contents: Contents) => string}
  */
 export function imageBillOfMaterials(tag, { program, node, debian, debianPackages, npmPackages }) {
-  const fromDebian = (debianPackages.match(/.+/g) ?? []).map((line) => {
-    const [name, version, arch, upstream] = line.split(' ')
-    // Debian's advisories name the source package.
-    const qualifiers = new URLSearchParams({ arch, distro: `debian-${debian}`, upstream })
-    const url = `pkg:deb/debian/${encodeURIComponent(name)}@${encodeURIComponent(version)}`
-    return component('library', name, version, `${url}?${qualifiers}`)
-  })
   const direct = [
     program.metadata.component,
     { type: 'operating-system', 'bom-ref': 'debian', name: 'debian', version: debian },
-    component('application', 'node', node, `pkg:generic/node@${node}`),
-    ...fromDebian,
+    {
+      ...component('application', 'node', node, `pkg:generic/node@${node}`),
+      // No advisory names a generic package. The National Vulnerability Database knows Node.js by this name.
+      cpe: `cpe:2.3:a:nodejs:node.js:${node}:*:*:*:*:*:*:*`,
+    },
+    ...debianComponents(debianPackages, debian),
     ...npmPackages.map(({ name, version }) =>
       component('library', name, version, npmUrl(name, version)),
     ),

@@ -7,7 +7,7 @@ const read = (file) => readFileSync(file, 'utf8')
 /** @type {(program: string, ...words: string[]) => string} */
 const outputOf = (program, ...words) => execFileSync(program, words, { encoding: 'utf8' })
 
-const fields = '${Package} ${Version} ${Architecture} ${source:Package}\\n'
+const fields = '${Package} ${Version} ${Architecture} ${source:Package} ${source:Version}\\n'
 // The base image brings npm, Corepack and Yarn.
 const packageFile = '(/opt|.*/node_modules(/@[^/]+)?)/[^/]+/package[.]json'
 const search = ['/usr/local/lib', '/opt', '-regextype', 'posix-extended', '-regex', packageFile]
