@@ -50,6 +50,8 @@ export class CountersignProvider implements Provider {
         events.emit(ServerProviderEvents.Ready)
       }),
     ]
+    // OpenFeature requires this (2.8.2). SDK 1.23 emits its own, but attaches a program's handlers only after this call.
+    events.emit(ServerProviderEvents.Ready)
     if (!isReady) {
       // The SDK emits Ready after `initialize` resolves, so Stale has to come later.
       setImmediate(() => {

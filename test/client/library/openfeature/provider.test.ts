@@ -120,4 +120,20 @@ await t.test('what happens to the configuration is told', async (t) => {
   t.equal(client.providerStatus, 'READY')
 })
 
+await t.test('the provider itself says that it is ready, and a handler runs once', async (t) => {
+  const another = new CountersignProvider(config)
+  const ready = { emitted: 0, handled: 0 }
+  another.events.addHandler(ProviderEvents.Ready, () => {
+    ready.emitted += 1
+  })
+  OpenFeature.getClient('another').addHandler(ProviderEvents.Ready, () => {
+    ready.handled += 1
+  })
+  // The handler has run for the default provider, which served this domain so far.
+  ready.handled = 0
+  await OpenFeature.setProviderAndWait('another', another)
+  await new Promise(setImmediate)
+  t.same(ready, { emitted: 1, handled: 1 })
+})
+
 await OpenFeature.close()
