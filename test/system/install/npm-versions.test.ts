@@ -117,6 +117,8 @@ for (const major of npmVersions) {
       await shell('npm ci', project, env)
       t.equal(await shell(load, project, env), 'built\n', 'from the lock file')
       t.equal(await shell('find node_modules -name level', project), '', 'nothing comes with it')
+      // The manual says so, and advises the packed file.
+      await t.rejects(shell('npm ls --all', project, env), { message: /missing: level/ })
 
       await shell('npm pack --dry-run && npm pack', repository, env)
       t.equal(await shell('git status --porcelain', repository), '?? countersign-1.0.0.tgz\n')
@@ -124,6 +126,7 @@ for (const major of npmVersions) {
       await shell('mv ../repository/*.tgz . && npm install --offline ./*.tgz', folder, env)
       t.equal(await shell('ls node_modules', folder), 'countersign\n')
       t.equal(await shell(load, folder, env), 'built\n', 'from the packed file')
+      await t.resolves(shell('npm ls --all', folder, env), 'npm misses nothing')
     },
   )
 }
