@@ -102,6 +102,8 @@ await t.test('a trial gets half of what its cgroups have left', async (t) => {
     const { memoryBytes, threads, cores, cpuShare } = allowanceOf(1024 * mebibyte, machine)
     t.same([memoryBytes, threads, cores.length, cpuShare], [100 * mebibyte, 100, 1, 0.25])
   }
+  const throttled = machineOf(t, '0::/', { 'memory.max': 'max', 'memory.high': 200 * mebibyte })
+  t.equal(allowanceOf(1024 * mebibyte, throttled).memoryBytes, 100 * mebibyte, 'below MemoryHigh=')
   t.throws(() => allowanceOf(mebibyte, machineOf(t, '0::/', { 'memory.max': 10 * mebibyte })), {
     code: 'CANCELLED',
     message: /too near its limit/,
