@@ -1,4 +1,5 @@
 // @integration
+import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { PassThrough } from 'node:stream'
 import t, { type Test } from 'tap'
@@ -11,7 +12,7 @@ import {
   hasRunOutOfMemory,
   whyNotBesideService,
 } from '../../../src/daemons/sandbox/limits/cgroups.js'
-import { repositoryRoot } from '../../support/repository.js'
+import { readRepositoryFile, repositoryRoot } from '../../support/repository.js'
 import { findIsolation, isVisible } from '../../../src/daemons/sandbox/index.js'
 import { folderWith, mebibyte, specOf } from './harness.js'
 
@@ -132,6 +133,29 @@ await t.test('a delegated cgroup of version 2 gets the limits', async (t) => {
     t.equal(hasRunOutOfMemory(group), kills > 0)
   }
 })
+
+await t.test(
+  "the manual's unit turns the controllers off, only in a delegated cgroup",
+  async (t) => {
+    const manual = readRepositoryFile('docs/reference/trials.md')
+    const [, line = ''] = /^ExecStopPost=-\/bin\/sh -c '(.*)'$/m.exec(manual) ?? []
+    const controllersAfterStop = (own: string): string => {
+      const machine = machineOf(t, `0::${own}\n`, {
+        [`${own}/cgroup.procs`]: '',
+        'slice/cgroup.subtree_control': 'cpu memory',
+        'slice/shop/cgroup.subtree_control': 'cpu memory',
+        'slice/shop/countersign-live/cgroup.procs': '',
+      })
+      spawnSync('sh', ['-c', line.replaceAll('$$', '$').replace(/\/(sys|proc)\//g, `${machine}$&`)])
+      return ['slice', 'slice/shop']
+        .map((group) => readFileSync(`${machine}/sys/fs/cgroup/${group}/cgroup.subtree_control`))
+        .join(', ')
+    }
+    // In a delegated unit, systemd runs the line in `.control`.
+    t.equal(controllersAfterStop('/slice/shop/.control'), 'cpu memory, -cpu -memory\n')
+    t.equal(controllersAfterStop('/slice/shop'), 'cpu memory, cpu memory')
+  },
+)
 
 await t.test('no trial runs beside a service that the kernel would end with it', async (t) => {
   const why = (own: string, endsAll: number): string | undefined =>
