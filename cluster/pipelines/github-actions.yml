@@ -34,12 +34,13 @@ jobs:
     env:
       IMAGE: ${{ inputs.image }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # so that the gate can list the commits for the approvers
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
+          package-manager-cache: false # this job has a key, and needs none of your packages
       - name: Install Countersign
         env:
           INSTALL_FROM: ${{ vars.INSTALL_FROM }}
@@ -58,7 +59,7 @@ jobs:
           # With = and --, no input can be read as an option.
           countersign gate --dir deploy/countersign --for prod/payments --as pipeline --key "$key" \
             --wait 1h --reason="$REASON" --again="$AGAIN" -- "$IMAGE"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: receipt-${{ github.run_attempt }}
           path: countersign-receipt.json

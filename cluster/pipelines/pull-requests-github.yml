@@ -32,13 +32,14 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 70
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The newest files of main cover every merge so far. The branch of a closed pull request may be gone.
           ref: ${{ (github.ref == 'refs/heads/main' || github.event.pull_request.state == 'closed') && 'main' || '' }}
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
+          package-manager-cache: false # this job has a key, and needs none of your packages
       - name: Install Countersign
         env:
           INSTALL_FROM: ${{ vars.INSTALL_FROM }}
