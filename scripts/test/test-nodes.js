@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 
-const supported = ['20', '22', '24']
+const supported = ['20', '22', '24', '26']
 const versions = process.argv.length > 2 ? process.argv.slice(2) : supported
 const root = path.resolve(import.meta.dirname, '..', '..')
 

@@ -25,8 +25,8 @@ const settings = {
   reader: [...ofServingReader, { ours: '--no-turbofan', usual: '--turbofan' }],
 }
 
-/** The V8 version of Node 24. Later versions keep their defaults, because V8 warns on stderr about unknown options. */
-const newestV8 = 13
+/** The V8 version of Node 26. Later versions keep their defaults, because V8 warns on stderr about unknown options. */
+const newestV8 = 14
 
 /**
  * Applies the options, except those given on the `node` command line, and returns a function that restores the
