@@ -194,6 +194,7 @@ const shownCommands: TidyRule = (tree) => {
     'install',
     'uninstall',
     'link',
+    'ls',
     'pack',
     'help',
     'audit',
