@@ -45,6 +45,7 @@ const cases: readonly (readonly [text: string, parts: readonly AdvicePart[]])[] 
   ['Unknown field "`countersign status`".', ['Unknown field "`countersign status`".']],
   ['manual, with `countersign activate`', ['manual, with ', '“Activate”']],
   ['Add one (docs/guides/people.md): see docs/guides/a.md#b.', ['Add one.']],
+  ['Add an approver, or see docs/guides/a.md#b-c.', ['Add an approver.']],
   [`The digest ${id} is no change.`, [`The digest ${id} is no change.`]],
 ]
 

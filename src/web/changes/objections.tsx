@@ -22,6 +22,7 @@ export function Objections({ shown }: { readonly shown: OpenedChange }) {
       )}
       <LeftOut change={shown.change} opened={shown.opened} />
       <NodeWarnings change={shown.change} />
+      <AwaitedReport shown={shown} />
       <EarlierObjections shown={shown} />
     </>
   )
@@ -29,7 +30,6 @@ export function Objections({ shown }: { readonly shown: OpenedChange }) {
 
 export function NodeWarnings({ change }: Pick<OpenedChange, 'change'>) {
   const revoked = revokedKeyText(change)
-  const awaitsReport = isOpen(change) && change.tier !== 'none' && shownReport(change) === undefined
   return (
     <>
       {revoked !== undefined && <Notice tone="warn">{revoked}</Notice>}
@@ -38,12 +38,18 @@ export function NodeWarnings({ change }: Pick<OpenedChange, 'change'>) {
           <Advice of={escapeLine(text)} />
         </Notice>
       ))}
-      {awaitsReport && (
-        <Notice>
-          No risk report yet. If you approve now, you have to approve again when it arrives.
-        </Notice>
-      )}
     </>
+  )
+}
+
+function AwaitedReport({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
+  if (!isOpen(change) || change.tier === 'none' || shownReport(change) !== undefined) return null
+  return (
+    <Notice>
+      {opened.body.ops.every((op) => 'sealed' in op)
+        ? 'Secrets cannot be analysed, so this counts as high risk.'
+        : 'No risk report yet. If you approve now, you have to approve again when it arrives.'}
+    </Notice>
   )
 }
 

@@ -56,7 +56,8 @@ const mentions =
   /"[^"]*"|`countersign ([^`]+)`|(?<=\()countersign ([^()]+)(?=\))|(?<=: )countersign (.+?)(?=\. [A-Z]|\.?$)|(?<=\b[Cc]hange |\bemergency )([0-9a-f]{8})\b/g
 
 /** The page cannot open the manual. */
-const manualPages = /"[^"]*"| \(docs\/\S+\)|(?<=\.) See docs\/\S+$|[:;,] see docs\/\S*[\w-]/g
+const manualPages =
+  /"[^"]*"| \(docs\/\S+\)|(?<=\.) See docs\/\S+$|[:;,] (?:or )?see docs\/\S*[\w-]/g
 
 /** The text must be safe to print. */
 export function adviceParts(given: string): readonly AdvicePart[] {

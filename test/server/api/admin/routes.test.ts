@@ -370,9 +370,9 @@ await t.test('the page loads nothing from elsewhere and has no inline code', asy
   for (const name of scripts) {
     const { headers, body } = await server.inject(`/page/${name}`)
     t.match(headers['content-type'], /^text\/javascript/, name)
-    // A pattern that begins with ^https: checks a link to a repository, and loads nothing.
+    // A pattern that begins with ^https: checks a link to a repository, and a schema's format names an example. Neither loads anything.
     t.notOk(
-      /insertAdjacentHTML|document\.write|eval\(|new Function|(?<!\/\^)https:/.test(body),
+      /insertAdjacentHTML|document\.write|eval\(|new Function|(?<!\/\^|such as )https:/.test(body),
       name,
     )
     for (const [, part = ''] of body.matchAll(/["`]\.\/([\w.-]+\.js)["`]/g)) scripts.add(part)
