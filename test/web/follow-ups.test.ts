@@ -24,9 +24,16 @@ import {
 const stage = await ProcessCluster.open()
 t.teardown(() => stage.close())
 
+/** The page's node may not lead, and a view that is opened before it has a change shows the old values. */
+async function carry(...change: Parameters<typeof stage.carry>): Promise<string> {
+  const changeId = await stage.carry(...change)
+  await stage.settled()
+  return changeId
+}
+
 const need = [{ count: 2, group: 'operators' }]
 const rule = { id: 'low-risk', paths: ['/staging/**'], propose: { groups: ['operators'] }, need }
-await stage.carry('Staging', { '/sys/policies/staging': { format: 1, rules: [rule] } })
+await carry('Staging', { '/sys/policies/staging': { format: 1, rules: [rule] } })
 
 const { page } = await visit(t, `http://${stage.cluster.file.nodes[0]!.status}/`, { width: 1280 })
 await openKey(page, path.join(stage.directory, 'people', 'alice.key.pem'))
@@ -34,6 +41,7 @@ await page.getByText('This browser signs as alice').waitFor()
 
 async function approveAs(changeId: string, people = ['bob', 'carol']): Promise<void> {
   for (const name of people) await stage.countersign('approve', changeId, '--as', name, '--yes')
+  await stage.settled()
 }
 
 async function signed(changeId: string) {
@@ -49,11 +57,11 @@ await t.test('a promotion copies what is ticked, and its review fits one screen'
   const usual = { pool: 10, retries: 2, banner: 'plain' }
   const under = (prefix: string, values: object) =>
     Object.fromEntries(Object.entries(values).map(([name, value]) => [prefix + name, value]))
-  await stage.carry('Staging at first', under('/staging/shop/', usual))
-  await stage.carry('Production at first', under('/prod/shop/', usual))
+  await carry('Staging at first', under('/staging/shop/', usual))
+  await carry('Production at first', under('/prod/shop/', usual))
   const hostile = '<img src=x onerror=alert(1)>\u202e'
   const edited = { pool: 12, retries: 3, banner: hostile }
-  const source = await stage.carry('<b>Tune</b> /staging/shop/', under('/staging/shop/', edited))
+  const source = await carry('<b>Tune</b> /staging/shop/', under('/staging/shop/', edited))
   await openChange(page, source)
   await link(page, 'Promote to prod …').click()
   const banner = page.getByRole('checkbox', { name: /\/prod\/shop\/banner/ })
@@ -93,8 +101,8 @@ await t.test('a promotion copies what is ticked, and its review fits one screen'
 })
 
 await t.test('what was changed later in production is copied only if ticked', async (t) => {
-  await stage.carry('More for staging', { '/staging/shop/pool': 14 })
-  await stage.carry('Own pool', { '/prod/shop/pool': 50 })
+  await carry('More for staging', { '/staging/shop/pool': 14 })
+  await carry('Own pool', { '/prod/shop/pool': 50 })
   await page.goto(new URL('#/promote?from=/prod/shop/', page.url()).href)
   const pool = page.getByRole('checkbox', { name: /pool.*Changed later in the target/ })
   t.notOk(await pool.isChecked())
@@ -107,7 +115,7 @@ await t.test('what was changed later in production is copied only if ticked', as
 await t.test('a secret is not copied, but asked for and rotated', async (t) => {
   const { recipient, secret: identity } = await generateIdentity()
   const reads = ['/prod/till', '/staging/till']
-  await stage.carry('Add the till', {
+  await carry('Add the till', {
     '/sys/people/till': json(
       person('till', { kind: 'service', scope: reads.map((at) => `${at}/**`) }),
     ),
@@ -173,8 +181,8 @@ await t.test('a change that waits becomes an emergency', async (t) => {
 })
 
 await t.test('a rollback is undone', async (t) => {
-  await stage.carry('Old host', { '/prod/db/host': 'old' })
-  const moved = await stage.carry('New host', { '/prod/db/host': 'new' })
+  await carry('Old host', { '/prod/db/host': 'old' })
+  const moved = await carry('New host', { '/prod/db/host': 'new' })
   await openChange(page, moved)
   await rollBack(page)
   const undoing = await undoRollback(page)
@@ -188,12 +196,12 @@ const isRedacted = async (changeId: string): Promise<boolean> =>
 
 await t.test('a redaction first writes again what is still in use', async (t) => {
   const auditors = { name: 'auditors', purpose: '', members: ['carol'] }
-  await stage.carry('Auditors', { '/sys/groups/auditors': auditors })
-  const mistake = await stage.carry('A pasted note', {
+  await carry('Auditors', { '/sys/groups/auditors': auditors })
+  const mistake = await carry('A pasted note', {
     '/prod/a/note': 'pasted',
     '/prod/a/size': 1,
   })
-  await stage.carry('Take the note out', { '/prod/a/note': 'gone' })
+  await carry('Take the note out', { '/prod/a/note': 'gone' })
   await openChange(page, mistake)
   await link(page, 'Redact …').click()
   await page.getByText('only auditors can read').waitFor()
