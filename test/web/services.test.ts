@@ -102,13 +102,12 @@ await t.test('the keyboard leads to a service and its units', async (t) => {
   t.equal(await page.locator('input:focus').count(), 1)
 })
 
-await t.test('its differences have both values, and the printed command works', async (t) => {
+await t.test('its differences have both values, and lead to their promotion', async (t) => {
   await link('3 differ from staging; 1 secret not compared').click()
   await shows(main, 'How prod differs from staging')
   t.same(await rowOf('POOL_SIZE').getByRole('cell').allInnerTexts(), ['10', '20'])
   t.match(await main.innerText(), '1 secret not compared')
-  const [, ...words] = (await main.getByText('countersign diff').innerText()).split(' ')
-  t.match(JSON.stringify(await services.harness.countersign(...words)), /"ok":true.*POOL_SIZE/)
+  t.equal(await link('Promote to prod …').getAttribute('href'), '#/promote?from=%2Fprod%2Fshop%2F')
   await checkEveryScreen(t, page, 'service-differences')
 })
 

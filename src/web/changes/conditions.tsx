@@ -14,7 +14,7 @@ import {
   type TermContext,
 } from '../../domain/wording/review/index.js'
 import type { RollbackView } from '../../domain/queries/index.js'
-import { Advice } from '../parts/advice.js'
+import { adviceText } from '../parts/advice-parts.js'
 import { Fold, Panel } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
 import { momentText } from '../parts/moments.js'
@@ -88,7 +88,7 @@ export function RollbackPlan({ shown }: { readonly shown: OpenedChange }) {
     <Fold
       title="Rollback"
       class="change-rollback"
-      gist={head && <Advice of={plainText(head)} />}
+      gist={head && adviceText(plainText(head))}
       isOpen={isUnusual}
     >
       {ungranted !== undefined && <p>{ungranted}</p>}

@@ -77,6 +77,16 @@ export function adviceParts(given: string): readonly AdvicePart[] {
   return [...parts, text.slice(end)].filter((part) => part !== '')
 }
 
+/** Returns the same words without links, for a place that is a control itself. */
+export function adviceText(text: string): string {
+  const wordsOf = (part: AdvicePart): string => {
+    if (typeof part === 'string') return part
+    if ('change' in part) return part.change
+    return 'label' in part ? part.label : part.command
+  }
+  return adviceParts(text).map(wordsOf).join('')
+}
+
 function partOf(command: string): AdvicePart {
   const button = buttons.get(command)
   if (button !== undefined) return button

@@ -40,8 +40,8 @@ export const joinRoutes: readonly RouteRow[] = [
     what: 'requests to join that nobody has proposed yet; query: person, id. POST: hand one in',
   },
   {
-    path: '/invitations?keyId=<id>',
-    what: 'the invitations that one key has signed. POST: note or withdraw one',
+    path: '/invitations',
+    what: 'the invitations that one key has signed; query: keyId. POST: note or withdraw one',
   },
   { path: '/passkeys?person=<id>', what: 'the passkeys of one person' },
 ]
