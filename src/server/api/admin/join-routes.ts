@@ -53,7 +53,7 @@ export interface PasskeysAnswer {
 const id = { type: 'string', pattern: '^[a-z0-9][a-z0-9-]{0,62}$' } as const
 const parameters = { person: id, id } as const
 
-/** Without `port`, the list is empty. Only callers that may send signed messages can hand a request in. */
+/** Without `port`, the lists are empty. Only callers that may send signed messages can hand a request in. */
 export function addJoinRoutes(
   server: FastifyInstance,
   port: JoinPort | undefined,
@@ -82,6 +82,17 @@ export function addJoinRoutes(
       return { requests: (await port?.mailbox.list(request.query)) ?? [] }
     },
   )
+  server.get<{ Querystring: { readonly keyId?: string } }>(
+    '/invitations',
+    withQuery(pageOnly, { keyId: { type: 'string', pattern: '^[0-9a-f]{64}$' } }),
+    (request): InvitationsAnswer => {
+      readerOf(request).node.refuseOutsider()
+      const records = (port?.invitations.records(request.query) ?? []).map((one) =>
+        JSON.stringify(one),
+      )
+      return { pins: port?.invitations.pins() ?? { nodes: [], caPins: [] }, records }
+    },
+  )
   if (port === undefined || messages === undefined) return
   server.post<{ Body: SignedRequest }>(
     '/join-requests',
@@ -93,15 +104,6 @@ export function addJoinRoutes(
     },
   )
   const { invitations } = port
-  server.get<{ Querystring: { readonly keyId?: string } }>(
-    '/invitations',
-    withQuery(pageOnly, { keyId: { type: 'string', pattern: '^[0-9a-f]{64}$' } }),
-    (request): InvitationsAnswer => {
-      readerOf(request).node.refuseOutsider()
-      const records = invitations.records(request.query).map((one) => JSON.stringify(one))
-      return { pins: invitations.pins(), records }
-    },
-  )
   server.post<{ Body: InvitationRecord }>(
     '/invitations',
     { ...senderChecks(messages, readerOf), bodyLimit: requestTextMax, config: pageOnly },
