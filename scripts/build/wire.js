@@ -55,8 +55,25 @@ export function makeWire(root) {
   execFileSync(process.execPath, [program, ...flags, '-p', '.', '-o', `${next}.js`, ...names], {
     cwd: proto,
   })
-  writeFileSync(`${next}.js`, note + readFileSync(`${next}.js`, 'utf8'))
+  writeFileSync(`${next}.js`, note + definedOnFirstUse(readFileSync(`${next}.js`, 'utf8')))
   renameSync(`${next}.d.ts`, `${made}.d.ts`)
   // Renamed last, because the digest in its first line marks both files as current.
   renameSync(`${next}.js`, `${made}.js`)
+}
+
+/** The generator defines each message of a package `v1` by such a statement. */
+const definition = /^( +)v1\.(\w+) = \(function\(\) \{$(.*?)^\1\}\)\(\);$/gms
+
+const defineLazily = `
+function $defineLazily(owner, name, define) {
+    const set = (value) => Object.defineProperty(owner, name, { value, writable: true })[name];
+    Object.defineProperty(owner, name, { get: () => set(define()), enumerable: true, configurable: true });
+}
+`
+
+/** A command uses a tenth of the messages, and defining them all would add to every start. */
+function definedOnFirstUse(code) {
+  const lazy = code.replace(definition, '$1$$defineLazily(v1, "$2", () => {$3$1});')
+  if (lazy === code) throw new Error('protobufjs-cli defines its messages in a new way.')
+  return lazy + defineLazily
 }
