@@ -26,7 +26,7 @@ await t.test('a local list comes in one long page, unless the node is slow', asy
   t.same(await list({ local: true }), { paths, calls: 1 })
   t.same(await list({ local: true, limit: 3 }), { paths: paths.slice(0, 3), calls: 1 })
   t.same(await list({ local: false }), { paths, calls: 2 })
-  stepMs = 0.5
+  stepMs = 5
   t.same(await list({ local: true }), { paths, calls: 2 })
 })
 

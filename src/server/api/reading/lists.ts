@@ -52,6 +52,7 @@ export function* entriesPage<Item>(
         ? name
         : undefined,
     read: (path) => now().get(path, viewer),
+    isSmall: ({ content }: EntryView) => content.kind === 'value',
     finish(entry: EntryView) {
       const { item, bytes } = finish(entry)
       return { item: { path: entry.path, item }, bytes }

@@ -30,6 +30,8 @@ export interface PagePlan<Position extends string | number, Value, Item> {
   read(name: string): Value | undefined
   /** Runs as a separate step, because encoding a large value costs as much as reading it. */
   finish(value: Value): Finished<Item>
+  /** Small values share a step, because a pause costs as much as reading one. */
+  readonly isSmall?: (value: Value) => boolean
 }
 
 export interface Finished<Item> {
@@ -44,6 +46,7 @@ interface PageItem<Position, Item> extends Candidate<Position> {
 
 /** After this many rounds, rewritten items are read without pausing. Otherwise writers could starve a reader. */
 const pausedRoundsMax = 4
+const sharedStepMax = { count: 16, bytes: 16 * 1024 }
 
 type Touches = Pick<ConfigReads, 'touched'>
 
@@ -56,6 +59,8 @@ export function* pageOf<Position extends string | number, Value, Item>(
   const written = new TouchedNames(now)
   let slots: PageItem<Position, Item>[] = []
   let upTo: Position | null | undefined
+  /** What has been finished since the last pause for an item. */
+  let step = { count: 0, bytes: 0 }
   for (let round = 0; ; round++) {
     const mayPause = round <= pausedRoundsMax
     const names = written.take()
@@ -86,10 +91,19 @@ export function* pageOf<Position extends string | number, Value, Item>(
         const pauses = mayPause || slot.isRewritten !== true
         const read = (): Value | undefined => plan.read(slot.name)
         const value = pauses ? yield* written.across(paced(read)) : read()
-        if (pauses) yield* written.pause(0)
-        if (value === undefined) slots.splice(items.length, 1)
-        else slot.found = plan.finish(value)
-        if (pauses && slot.found !== undefined) yield* written.pause(slot.found.bytes)
+        const isSmall = value !== undefined && plan.isSmall?.(value) === true
+        if (pauses && !isSmall) yield* written.pause(0)
+        if (value === undefined) {
+          slots.splice(items.length, 1)
+          continue
+        }
+        slot.found = plan.finish(value)
+        if (!pauses) continue
+        step = { count: step.count + 1, bytes: step.bytes + slot.found.bytes }
+        if (isSmall && step.count < sharedStepMax.count && step.bytes < sharedStepMax.bytes)
+          continue
+        yield* written.pause(step.bytes)
+        step = { count: 0, bytes: 0 }
       } else {
         bytes += slot.found.bytes
         if (bytes > bytesMax && items.length > 0) break

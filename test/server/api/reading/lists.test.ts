@@ -121,7 +121,7 @@ await t.test('a writer that never rests does not starve a reader', (t) => {
   t.end()
 })
 
-await t.test('a step reads one value, and none behind the end of the page', (t) => {
+await t.test('a step reads a few small values, and none behind the end of the page', (t) => {
   const harness = new StateMachineHarness()
   const set = Object.fromEntries(Array.from({ length: 200 }, (_, n) => [`/prod/${n}`, n]))
   harness.carry({ by: 'alice', set }, approvers)
@@ -131,11 +131,16 @@ await t.test('a step reads one value, and none behind the end of the page', (t) 
     read += 1
     return reads.get(path)
   }
-  const wanted = { prefix: '/prod/', limit: 1000, bytesMax: 50, viewer: undefined }
-  const steps = entriesPage(() => ({ ...reads, get }), wanted, whole)
-  steps.next()
-  t.equal(read, 1)
-  t.equal(atOnce(steps).items.length, 5)
+  const page = (bytesMax: number, finish = whole) => {
+    read = 0
+    const wanted = { prefix: '/prod/', limit: 1000, bytesMax, viewer: undefined }
+    return entriesPage(() => ({ ...reads, get }), wanted, finish)
+  }
+  page(Infinity).next()
+  t.equal(read, 16)
+  page(Infinity, (entry) => ({ ...whole(entry), bytes: 20_000 })).next()
+  t.equal(read, 1, 'a value that turns out long ends the step')
+  t.equal(atOnce(page(50)).items.length, 5)
   t.equal(read, 6, 'and the one that did not fit')
   t.end()
 })
