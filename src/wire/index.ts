@@ -90,6 +90,7 @@ export {
   type ListChangesRequest,
   type NumberedAnswer,
   type NumberedMessage,
+  type Review,
 } from './api/changes.js'
 export type {
   GetCheckpointResponse,

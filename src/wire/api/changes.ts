@@ -12,9 +12,11 @@ import type {
 import type { MachineEvent } from '../../core/state-machine/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import { change, changeSummary, explanation, rollback, timing } from './change-view.js'
+import { entry } from './config.js'
 import {
   answer,
   as,
+  bytes,
   custom,
   flag,
   joined,
@@ -197,6 +199,16 @@ const pendingEnd = message(() => v1.PendingEnd, {
   returns: list(message(() => v1.ReturningWrite, { path: text, revision: uint64 })),
 }) satisfies Converts<PendingEnd>
 
+const review = answer(() => v1.GetReviewResponse, {
+  change: optional(change),
+  revision: uint64,
+  entries: list(entry),
+  unsetPaths: texts,
+  openOfAuthor: list(changeSummary),
+  receipts: list(message(() => v1.ChangeReceipt, { changeId: text, receipt: bytes })),
+})
+export type Review = ReturnType<typeof review.decode>
+
 export const changesMethods = {
   propose: submit('Propose'),
   proposeStream,
@@ -218,6 +230,11 @@ export const changesMethods = {
       asker: text,
     }),
     answer(() => v1.GetChangeResponse, { change, revision: uint64 }),
+  ),
+  getReview: unary(
+    'Changes/GetReview',
+    request(() => v1.GetReviewRequest, { idPrefix: text, asker: text, withReceipts: flag }),
+    review,
   ),
   list: unary(
     'Changes/List',

@@ -32,7 +32,7 @@ type V1Viewer = Pick<countersign.v1.GetEntryRequest.$Properties, 'reader' | 'tre
 
 // ---- entries ----------------------------------------------------------------------------------
 
-const entry = message(() => v1.Entry, {
+export const entry = message(() => v1.Entry, {
   path: text,
   content: named('The content of an entry', liveContent),
   createRevision: uint64,

@@ -91,6 +91,13 @@ export const rpcRows: readonly Row[] = [
       await driver.client.getChange(await changeOf(driver, at))
     }
   }),
+  rpc('Changes.GetReview', 'of 200 values, and of ten large ones', async (driver) => {
+    for (const at of [smallPath(1000), largePath(0)]) {
+      const idPrefix = (await changeOf(driver, at)).slice(0, 8)
+      const forget = await driver.client.prefetchReview?.({ idPrefix, withReceipts: true })
+      forget?.()
+    }
+  }),
   rpc('Changes.List', 'the newest 10,000', ({ client }) => client.listChanges({ limit: 10_000 })),
   rpc('Changes.List', 'with the differences of small and large values', async ({ client }) => {
     await client.listChanges({ limit: 1000, withDifference: true })

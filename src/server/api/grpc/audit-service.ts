@@ -6,7 +6,7 @@ import { auditMethods } from '../../../wire/index.js'
 import type { ReaderPort } from '../access/index.js'
 import * as fields from './fields.js'
 import { unary } from './handlers.js'
-import { receiptFiles, receiptSet } from './more-receipts.js'
+import { namedReceipts, receiptSet } from './more-receipts.js'
 import { callerOf, noteIfOlder, noteRefusedReceipt, type ReaderContext } from './observe-readers.js'
 
 export function auditService(
@@ -34,7 +34,8 @@ export function auditService(
       deflate: request.deflate,
     }
     if (request.asSet === true) return { receipt, ...(await receiptSet(context, node, more)) }
-    return { receipt, moreReceipts: await receiptFiles(context, node, more, receipt.length) }
+    const named = await namedReceipts(context, node, more, receipt.length)
+    return { receipt, moreReceipts: named.map(({ file }) => file) }
   })
   return {
     getReceipt,

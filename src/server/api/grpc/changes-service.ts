@@ -11,9 +11,9 @@ import { definedFields } from '../../../base/defined-fields.js'
 import { CountersignError, type Refusal } from '../../../base/errors.js'
 import type { Steps } from '../../../base/steps.js'
 import { timeSlices } from '../../../base/time-slices.js'
-import type { ChangeFilter, ConfigReads, NodePort } from '../../node/ports/index.js'
+import type { ChangeFilter, ConfigReads, Consistency, NodePort } from '../../node/ports/index.js'
 import { isSignatureLength, payloadWord, type PayloadWord } from '../../../core/signing/index.js'
-import type { PreviewView } from '../../../domain/queries/index.js'
+import type { ChangeView, PreviewView } from '../../../domain/queries/index.js'
 import { readReport } from '../../../domain/risk/index.js'
 import type { Command } from '../../../core/state-machine/index.js'
 import {
@@ -26,13 +26,14 @@ import {
   type NumberedMessage,
   type SignedMessage,
 } from '../../../wire/index.js'
-import { isNoise, type NodeReads, type ReaderIdentity } from '../access/index.js'
+import { configFor, isNoise, type NodeReads, type ReaderIdentity } from '../access/index.js'
 import {
   changesPage,
   differenceOf,
   readInSlices,
   readPaced,
   listStanding,
+  type Caller,
 } from '../reading/index.js'
 import {
   firstRefusal,
@@ -53,21 +54,24 @@ import {
   type ServiceContext,
 } from './handlers.js'
 import { detachedPartsMax, keyIdLength, payloadTypeBytesMax } from './limits.js'
+import { namedReceipts } from './more-receipts.js'
+import { emptyReview, readForReview } from './review-reads.js'
 import { fitted, toRefusal } from './to-grpc-status.js'
 import { waitingList } from './waiting-list.js'
 
 const defaultLimit = 100
+const changeIdLength = 32
 
 export function changesService(
   context: ServiceContext & { readonly submitStreamWindow: number; readonly units: Fleet },
-  node: Pick<NodePort, 'submit'>,
+  node: NodePort,
   reads: NodeReads,
   reader: ReaderIdentity,
 ): UntypedServiceImplementation {
   const methods = changesMethods
   const { olderReaders, firstValues } = context.units
   const checks = [olderReaders, firstValues].filter((check) => check !== undefined)
-  const checkedNode = (): typeof node => withChecks(node, checks)
+  const checkedNode = (): Pick<NodePort, 'submit'> => withChecks(node, checks)
   const submitting = (name: keyof typeof typesOf): ReturnType<typeof unary> =>
     unary(
       context,
@@ -75,6 +79,33 @@ export function changesService(
       async (message) => submit(checkedNode(), context, commandOf(message, typesOf[name])),
       ({ envelope }) => envelope,
     )
+
+  async function getChange(
+    request: { readonly changeId: string; readonly asker: string },
+    how: { readonly consistency: Consistency; readonly caller: Caller },
+  ): Promise<{ readonly change: ChangeView; readonly revision: number }> {
+    const id = fields.changeId(request.changeId)
+    const asker = fields.optionalId(request.asker, 'asker')
+    const { value, revision } = await readPaced(
+      reads,
+      how,
+      (state: ConfigReads) =>
+        state.change(id, asker, 'all', context.wallMs()) ??
+        (state.isShortIdTaken(id) ? 'taken' : 'free'),
+    )
+    if (typeof value === 'string') {
+      throw new CountersignError('UNKNOWN_CHANGE', `There is no change ${id}.`, {
+        details: { changeId: id, ...(value === 'taken' && { isShortIdTaken: true }) },
+      })
+    }
+    const warned = await readInSlices(
+      reads,
+      { ...how, consistency: 'local' },
+      (now: () => ConfigReads) => warnedChange(now, context.units, value, reads.filter().seesAllOf),
+    )
+    return { change: await withServiceWarnings(context.units, warned.value, id), revision }
+  }
+
   return {
     propose: submitting('propose'),
     decide: submitting('decide'),
@@ -89,29 +120,27 @@ export function changesService(
     proposeStream: bidiStream(context, methods.proposeStream, (call) => {
       serveSubmitStream(call, { ...context, node: checkedNode() })
     }),
-    get: unary(context, methods.get, async (request, caller) => {
-      const id = fields.changeId(request.changeId)
-      const asker = fields.optionalId(request.asker, 'asker')
-      const how = { consistency: fields.consistency(request), caller }
-      const { value, revision } = await readPaced(
-        reads,
-        how,
-        (state: ConfigReads) =>
-          state.change(id, asker, 'all', context.wallMs()) ??
-          (state.isShortIdTaken(id) ? 'taken' : 'free'),
+    get: unary(context, methods.get, (request, caller) =>
+      getChange(request, { consistency: fields.consistency(request), caller }),
+    ),
+    getReview: unary(context, methods.getReview, async ({ idPrefix, ...request }, caller) => {
+      const changeId = await onlyIdWith(reads, fields.idPrefix(idPrefix), caller)
+      if (changeId === undefined) return emptyReview
+      const found = await getChange(
+        { ...request, changeId },
+        { consistency: 'linearizable', caller },
       )
-      if (typeof value === 'string') {
-        throw new CountersignError('UNKNOWN_CHANGE', `There is no change ${id}.`, {
-          details: { changeId: id, ...(value === 'taken' && { isShortIdTaken: true }) },
-        })
-      }
-      const warned = await readInSlices(
+      const { value: added } = await readInSlices(
         reads,
         { consistency: 'local', caller },
-        (now: () => ConfigReads) =>
-          warnedChange(now, context.units, value, reads.filter().seesAllOf),
+        (now: () => ConfigReads) => readForReview(now, found.change),
       )
-      return { change: await withServiceWarnings(context.units, warned.value, id), revision }
+      const changeIds = request.withReceipts ? added.writers : []
+      const wanted = { changeIds, level: 'certified', lineage: false, local: false } as const
+      const named = await namedReceipts(context, configFor(node, reader), wanted)
+      const receipts = named.map(({ changeId, file }) => ({ changeId, receipt: file }))
+      const rest = methods.getReview.response.encode({ ...emptyReview, ...found, receipts })
+      return joined([...added.parts, rest])
     }),
     list: unary(context, methods.list, async (request, caller) => {
       const filter = filterOf(request)
@@ -178,6 +207,21 @@ export function changesService(
       return joined([...diff, methods.preview.response.encode({ preview, risk, revision })])
     }),
   }
+}
+
+/** Returns undefined unless exactly one change has such an id. A whole id is not looked for, because that is a search. */
+async function onlyIdWith(
+  reads: NodeReads,
+  idPrefix: string,
+  caller: Caller,
+): Promise<string | undefined> {
+  if (idPrefix.length === changeIdLength) return idPrefix
+  const { value: found } = await readInSlices(
+    reads,
+    { consistency: 'linearizable', caller },
+    (now: () => ConfigReads) => changesPage(now, { idPrefix, limit: 2 }, (summary) => summary),
+  )
+  return found.length === 1 ? found[0]?.changeId : undefined
 }
 
 const noStanding = { approvals: [], temporary: [], ends: [], revision: 0 }

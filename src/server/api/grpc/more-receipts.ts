@@ -36,14 +36,14 @@ const waitMsMax = 1000
 const packedBytesMax = 256 * 1024
 
 /** Returns the receipts of the first few changes, for an answer that has `bytesBefore` already. */
-export async function receiptFiles(
+export async function namedReceipts(
   context: Context,
   node: Source,
   wanted: WantedReceipts,
-  bytesBefore: number,
-): Promise<readonly Uint8Array[]> {
+  bytesBefore = 0,
+): Promise<readonly NamedReceipt[]> {
   const { receipts } = await gather(context, node, wanted, { bytes: moreMax.bytes - bytesBefore })
-  return receipts.map(({ file }) => file)
+  return receipts
 }
 
 interface PackedSet {

@@ -172,6 +172,9 @@ function methodsFor({ changeIds, last, prefixes, paths, messages }: Subjects): T
         everyStage: true,
       })),
       'Changes/Get': byChange,
+      'Changes/GetReview': changeIds.flatMap((id) =>
+        [id, id.slice(0, 8)].map((idPrefix) => ({ idPrefix, withReceipts: true })),
+      ),
       'Changes/List': [{ withDifference: true }],
       'Changes/ListWaiting': [{ person: 'bob' }],
       'Changes/Preview': submits,

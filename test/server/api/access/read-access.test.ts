@@ -60,6 +60,17 @@ function readsOf(client: CountersignClient, changeIds: readonly string[], messag
         }),
       ),
     'changes.get': () => each(changeIds, (id) => client.getChange(id)),
+    'changes.getReview': () =>
+      each(changeIds, async (idPrefix) => {
+        const forget = await client.prefetchReview?.({ idPrefix, withReceipts: true })
+        const answers = await Promise.all([
+          each(changeIds, (id) => client.getChange(id)),
+          each(changeIds, (id) => client.receipt(id)),
+          each(paths, (path) => client.get(path, { reader: 'tree' })),
+        ])
+        forget?.()
+        return answers
+      }),
     'changes.list': () =>
       each(['/', ...paths], (prefix) => client.listChanges({ prefix, withDifference: true })),
     'changes.listWaiting': () => client.listWaiting({ person: 'bob' }),
