@@ -2,7 +2,15 @@
  * The nodes of a cluster as this user last learned them (docs/reference/cli.md#when-nodes-change). They are kept beside the user's
  * list of clusters, because a cluster folder may be read-only, shared or committed.
  */
-import { accessSync, constants, existsSync, statSync } from 'node:fs'
+import {
+  accessSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import path from 'node:path'
 import { textOf } from '../base/unknown-json.js'
 import {
@@ -26,6 +34,7 @@ export class LearnedNodes {
   readonly #cluster: ClusterDirectory
   readonly file: string | undefined
   #nodes: readonly ClusterNode[]
+  #leader: string | undefined
   #tried = { digest: '', atMs: 0 }
 
   constructor(environment: CliEnvironment, cluster: ClusterDirectory) {
@@ -44,6 +53,31 @@ export class LearnedNodes {
     const nodes = { value: this.#nodes, enumerable: true }
     const fields = { ...Object.getOwnPropertyDescriptors(this.#cluster), nodes }
     return Object.defineProperties({}, fields) as ClusterDirectory
+  }
+
+  /** The address that led during the last command. The client uses it only if it is that of a known node. */
+  get leader(): string {
+    try {
+      return (this.#leader ??= readFileSync(this.#leaderFile, 'utf8'))
+    } catch {
+      return ''
+    }
+  }
+
+  /** An empty address makes the next command begin with the first node. */
+  keepLeader(address: string): void {
+    if (address === this.leader) return
+    try {
+      mkdirSync(path.dirname(this.#leaderFile), { recursive: true, mode: 0o700 })
+      writeFileSync(this.#leaderFile, address)
+    } catch {
+      // The next command looks for the leader again.
+    }
+  }
+
+  /** The leader changes often, and a command that notes it must not overwrite the nodes that another has learned. */
+  get #leaderFile(): string {
+    return this.file?.replace(/\.json$/, '.leader') ?? ''
   }
 
   /** False if the next command would not know what this one learns. */

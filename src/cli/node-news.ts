@@ -16,6 +16,10 @@ export type LearnTime = 'first' | 'meanwhile' | 'afterwards'
 
 /** The limits of the question after a command and of each other call. */
 const learningMs = { afterwards: 500, callMax: 10_000 }
+/** A command that has run for longer asks again, and then the round trip is hardly noticed. */
+const answerLastsMs = 3_000
+
+type Members = Awaited<ReturnType<CountersignClient['mailbox']['members']>>
 
 interface Context {
   readonly environment: CliEnvironment
@@ -39,6 +43,7 @@ export class NodeNews {
   readonly #time: LearnTime | undefined
   readonly #closing = new AbortController()
   #upstreams: Upstreams | undefined
+  #early: { readonly said: Members; readonly atMs: number } | undefined
 
   constructor(session: Context, cluster: ClusterDirectory, time: LearnTime) {
     this.#session = session
@@ -67,13 +72,29 @@ export class NodeNews {
     return (this.#upstreams ??= new Upstreams({ folder, ca: folder.caNow, via, ...learning }))
   }
 
-  async finish(client: Promise<CountersignClient> | undefined): Promise<void> {
+  /** The leader of the last command. With it, most commands need one connection and no redirect. */
+  get leader(): string | undefined {
+    return this.#time === 'afterwards' ? this.#known.leader : undefined
+  }
+
+  /** Asks for the members beside the command's own first call, so that `finish` need not wait for a round trip. */
+  ask(client: CountersignClient): void {
+    if (this.#time !== 'afterwards' || !this.#known.canKeep) return
+    void askMembers(client, learningMs.callMax).then((said) => {
+      if (said !== undefined) this.#early = { said, atMs: performance.now() }
+    })
+  }
+
+  async finish(opened: Promise<CountersignClient> | undefined): Promise<void> {
     await this.#upstreams?.settled()
-    if (this.#time !== 'afterwards' || client === undefined || !this.#known.canKeep) return
-    // The connection is open, so this costs one round trip. The answer only decides whether to ask the others.
-    const said = await client
-      .then(({ mailbox }) => mailbox.members(undefined, { deadlineMs: learningMs.afterwards }))
-      .catch(() => undefined)
+    if (this.#time !== 'afterwards' || !this.#known.canKeep) return
+    const client = await opened?.catch(() => undefined)
+    if (client === undefined) return
+    const early = this.#early
+    const isRecent = early !== undefined && performance.now() - early.atMs < answerLastsMs
+    // The answer only decides whether to ask the others.
+    const said = isRecent ? early.said : await askMembers(client, learningMs.afterwards)
+    this.#known.keepLeader(client.leader ?? '')
     if (said !== undefined && this.#known.isNews(said.members)) this.#tell(await this.#learn())
   }
 
@@ -104,5 +125,16 @@ export class NodeNews {
     if (!haveChanged) return
     const ids = escapeLine(this.#known.cluster.nodes.map(({ id }) => id).join(', '))
     this.#session.output.note(`The nodes or their addresses have changed. They are now: ${ids}`)
+  }
+}
+
+async function askMembers(
+  { mailbox }: CountersignClient,
+  deadlineMs: number,
+): Promise<Members | undefined> {
+  try {
+    return await mailbox.members(undefined, { deadlineMs })
+  } catch {
+    return undefined
   }
 }

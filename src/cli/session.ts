@@ -324,22 +324,27 @@ export function createSession(
     const trust = upstreams?.trust ?? { genesis: known.genesisBytes, restores: known.restores }
     const client = await dial({
       local,
+      leader: news?.leader,
       readAsIfPrivate,
       ...upstreams?.place,
       ...reader,
       ...(proven && { trust }),
     })
     upstreams?.start({ client, trust, readAsIfPrivate })
+    news?.ask(client)
     return client
   }
 
   async function dialEach(): ReturnType<Session['eachNode']> {
-    await session.client()
+    const connectionsOf = await session.client()
     const { nodes } = await session.cluster()
     const addresses = new Set(options.address ?? nodes.map((node) => node.client))
     const all = new Map<string, CountersignClient>()
     for (const address of addresses.size > 1 ? addresses : [])
-      all.set(address, await dial({ readAsIfPrivate, ...reader, addresses: [address] }))
+      all.set(
+        address,
+        await dial({ readAsIfPrivate, ...reader, connectionsOf, addresses: [address] }),
+      )
     return all
   }
 

@@ -1,6 +1,6 @@
 /** Runs the command line in this process, recording its output and answering its prompts. */
 import { Readable } from 'node:stream'
-import { connect, type CountersignClient } from '../../src/client/api/index.js'
+import { connect, type ConnectOptions, type CountersignClient } from '../../src/client/api/index.js'
 import { runCommandLine } from '../../src/cli/program.js'
 import type { Screen, ScreenEvents } from '../../src/cli/top/screen.js'
 import type { CliEnvironment } from '../../src/cli/environment.js'
@@ -14,6 +14,7 @@ export interface TerminalOptions {
   /** Replaces the network client. */
   readonly client?: CountersignClient
   /** Makes the real client connect without TLS. */
+  readonly connectOptions?: Partial<ConnectOptions>
   readonly plaintext?: true
   /** The lines that the user types, in order. If given, stdin is a terminal. A function runs while the prompt waits. */
   readonly answers?: readonly (string | (() => Promise<string>))[]
@@ -102,7 +103,7 @@ export async function run(argv: readonly string[], options: TerminalOptions): Pr
       Promise.resolve(
         options.clients?.get(where.addresses[0] ?? '') ??
           options.client ??
-          connect({ ...where, plaintext: options.plaintext === true }),
+          connect({ ...where, ...options.connectOptions, plaintext: options.plaintext === true }),
       ),
     onInterrupt: (listener) => {
       if (options.isInterrupted === true || options.interrupt?.aborted === true)

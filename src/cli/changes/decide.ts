@@ -40,6 +40,7 @@ import {
 import type { AsyncSigner } from '../../core/signing/index.js'
 import { withRevokedImages } from '../../tasks/pipeline-gate/revoked-images.js'
 import {
+  changesAtOnce,
   findChangeIds,
   isDrillFolder,
   readChange,
@@ -49,6 +50,7 @@ import {
   deliveredDiff,
   verifiedDiff,
   awaitTrials,
+  withPrefetched,
   type Author,
   type OpenChange,
 } from '../../client/changes/index.js'
@@ -66,7 +68,6 @@ import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { keepsRunningText, renewalCommand } from '../../domain/wording/documents/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
-import { changesAtOnce } from './related.js'
 import { selectNamed, selectWaiting, type Selection, type Selector } from './selection.js'
 import { checkCodes, codeOption } from './short-codes.js'
 import { insteadOfRollbackLines } from './switch-back.js'
@@ -157,20 +158,23 @@ export async function decide(
   const author = await session.author()
   const client = await session.client()
   const asks = session.options.yes !== true
-  const ids = await changesNamed(session, client, texts)
-  const skipsActive = asked === 'approve' && ids.length > 1
-  const reader: Decider = { session, client, word: asked, author, signer, skipsActive }
-
   // The client caches the cluster's time. Fetching it in parallel with the reads saves a round trip.
   client.notAfter().catch(() => undefined)
-  const selector: Selector = {
-    session,
-    person: author.person,
-    read: (some) => (asked === 'approve' ? readTried : readAll)(reader, some),
-  }
-  const selection = options.all
-    ? await selectWaiting(selector)
-    : await selectNamed(selector, asked, ids, options.code ?? [])
+  const how = { asker: author.person, showsDiff: !session.output.json }
+  const { reader, selection } = await withPrefetched(client, texts, how, async () => {
+    const ids = await changesNamed(session, client, texts)
+    const skipsActive = asked === 'approve' && ids.length > 1
+    const reader: Decider = { session, client, word: asked, author, signer, skipsActive }
+    const selector: Selector = {
+      session,
+      person: author.person,
+      read: (some) => (asked === 'approve' ? readTried : readAll)(reader, some),
+    }
+    const selection = options.all
+      ? await selectWaiting(selector)
+      : await selectNamed(selector, asked, ids, options.code ?? [])
+    return { reader, selection }
+  })
   const read = selection.changes
   if (read.length === 0) {
     reportDecisions(session, asked, [], { skipped: selection.leftOut })
@@ -400,10 +404,10 @@ async function confirmUnchanged(
       }
     })
     await session.confirm(decisionQuestion(commonMeaning(word, shown), prompted))
-    const now = await readAll(
-      decider,
-      shown.map(({ change }) => change.changeId),
-    )
+    const ids = shown.map(({ change }) => change.changeId)
+    // The old values are verified already, so no receipt is needed.
+    const how = { asker: decider.author.person, showsDiff: false }
+    const now = await withPrefetched(decider.client, ids, how, () => readAll(decider, ids))
     for (const { opened } of now) refuseUnread(word, opened)
     await checkAll(decider, now, isGathered)
     const moved = now.flatMap((found, at) => {

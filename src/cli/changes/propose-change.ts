@@ -66,6 +66,8 @@ export async function proposeChange(
 ): Promise<readonly Awaited[]> {
   const { signer } = await session.signer()
   const client = await session.client()
+  // The layouts of a diff come from a majority.
+  if (!session.output.json) client.connectToAll?.()
   const agreed = await confirmUnchanged(session, client, signer, compose)
   if (agreed.isSetAlready) return reportSetAlready(session, client, agreed)
   const { message, reviewed } = agreed
@@ -168,9 +170,6 @@ async function confirmUnchanged(
     const isAtOnce = isChoice(shown.use)
     // The proof of an old value can take seconds. Nobody would read it before an unattended choice is in effect.
     const isHurried = isAtOnce && !asks
-    const sheet = await verifiedSheet(session, shown.reviewed, !output.json && !isHurried)
-    const reviewed = await withLoginVerdict(session, sheet)
-    if (shown.isRewrite !== true) refuseUnchanged(reviewed.diff)
     // Skip the preview if it would go unread: with --json, or with --yes if it needs a touch of a hardware key.
     const needsTouch = signer.description !== undefined
     // Times that the author chose are checked all the same, because only a preview refuses them.
@@ -178,12 +177,17 @@ async function confirmUnchanged(
     const isTimed = (schedule ?? open ?? use ?? dependsOn) !== undefined
     const isUnread = !isTimed && (output.json || (needsTouch && !asks))
     const needsPreview = !isUnread && shown.preview === undefined
+    const { message } = shown
+    // The preview is optional. If it fails, the proposal continues without a risk report.
+    const askPreview = () => previewMessage(client, message, signer).catch(() => undefined)
+    // It runs beside the proofs, unless somebody would touch a key for a change that is then refused.
+    const early = needsPreview && !needsTouch ? askPreview() : undefined
+    const sheet = await verifiedSheet(session, shown.reviewed, !output.json && !isHurried)
+    const reviewed = await withLoginVerdict(session, sheet)
+    if (shown.isRewrite !== true) refuseUnchanged(reviewed.diff)
     if (needsTouch && needsPreview)
       output.note('Touch your key for the preview. Nothing is proposed yet.')
-    // The preview is optional. If it fails, the proposal continues without a risk report.
-    const preview = needsPreview
-      ? await previewMessage(client, shown.message, signer).catch(() => undefined)
-      : shown.preview
+    const preview = needsPreview ? await (early ?? askPreview()) : shown.preview
     const hints = isAtOnce || output.json ? [] : await emptyMappingLines(client, reviewed.diff)
     if (asks && preview?.result.kind === 'refused') {
       output.note(news, hints)

@@ -3,12 +3,9 @@ import { openStates, partOf, type Hex16 } from '../../core/approval/index.js'
 import { ignoreFailure } from '../../base/failures.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
-import { readChange, type OpenChange } from '../../client/changes/index.js'
+import { changesAtOnce, readChange, type OpenChange } from '../../client/changes/index.js'
 import { groupLinked, groupSameEdits } from '../../domain/wording/review/index.js'
 import type { Session } from '../session.js'
-
-/** A node limits the concurrent requests of one caller. */
-export const changesAtOnce = 4
 
 export type ReadChanges = (ids: readonly Hex16[]) => Promise<readonly OpenChange[]>
 

@@ -2,7 +2,12 @@ import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
 import type { OpenSession } from '../command-module.js'
-import { findChangeId, readUnits, type OpenChange } from '../../client/changes/index.js'
+import {
+  findChangeId,
+  withPrefetched,
+  readUnits,
+  type OpenChange,
+} from '../../client/changes/index.js'
 import {
   shownChecks,
   shownComments,
@@ -30,18 +35,19 @@ export function define(command: Command, open: OpenSession): void {
       const person = session.person()
       const local = options.local === true
       const client = await session.client()
-      const changeId = await findChangeId(client, text)
       if (options.wait !== undefined) {
+        const changeId = await findChangeId(client, text)
         await waitFor(session, [{ changeId, of: 'change' }], options.wait)
       }
+      const how = { local, ...definedFields({ asker: person }) }
       const {
         named: found,
         claimed,
         covered,
-      } = await readRelated(session, changeId, {
-        local,
-        ...definedFields({ asker: person }),
-      })
+      } = await withPrefetched(client, [text], how, async () =>
+        readRelated(session, await findChangeId(client, text), how),
+      )
+      const { changeId } = found.change
       const others = covered.filter((one) => one !== found && !whyStranded(one.change))
       const unproven = claimed.filter((one) => !covered.includes(one))
       const units = await readUnits(client, found.change, { local })

@@ -58,6 +58,14 @@ export function define(command: Command, open: OpenSession): void {
         return
       }
       const reading = await client({ proven: options.proven === true })
+      // Reports cannot be verified against genesis.json, so --proven leaves them out.
+      const askAdoption = async (): Promise<Adoption | undefined> =>
+        options.proven === true
+          ? undefined
+          : adoptionIfKnown(reading, path, { local: options.local === true })
+      // Without a known leader, two calls at once would each look for it.
+      const isEarly = reading.leader !== undefined && options.raw !== true
+      const early = isEarly ? askAdoption() : undefined
       const { value: entry, revision } = await reading
         .get(path, { local: options.local === true, ...readerOf(options) })
         .catch((thrown: unknown) => throwWithNextStep(thrown, reading, path, options))
@@ -68,9 +76,7 @@ export function define(command: Command, open: OpenSession): void {
         environment.stdout.write(raw.includes('\n') ? raw : `${raw}\n`)
         return
       }
-      // Reports cannot be verified against genesis.json, so --proven leaves them out.
-      const adoption =
-        options.proven === true ? undefined : await adoptionOf(await client(), entry, options)
+      const adoption = await adoptionOf(entry, () => early ?? askAdoption())
       output.result({ entry: plainJson(entry), ...(adoption && { adoption }), revision }, () => {
         if (raw === undefined || environment.stdout.isTerminal) {
           return options.raw === true ? [contentLine(content)] : contentLines(content)
@@ -105,13 +111,12 @@ function refuseIdleOptions({ format, identity, name }: Options): void {
 
 /** Returns who runs the latest write of the path, or undefined if no unit reports. */
 async function adoptionOf(
-  client: CountersignClient,
   entry: EntryView,
-  { local }: Options,
+  ask: () => Promise<Adoption | undefined>,
 ): Promise<Adoption | undefined> {
   const { changeId } = entry.rollout ?? entry
   if (changeId === '' || changeId === restoreId) return undefined
-  const adoption = await adoptionIfKnown(client, entry.path, { local: local === true })
+  const adoption = await ask()
   return adoption?.units === 0 ? undefined : adoption
 }
 

@@ -19,6 +19,7 @@ import {
   signalsMethods,
   trialsMethods,
   type Method,
+  type Review,
 } from '../../wire/index.js'
 import { checkArgument } from './arguments/check-argument.js'
 import * as forms from './arguments/forms.js'
@@ -26,6 +27,7 @@ import { callUntilAnswered, traced, type Attempts, type CallPlan } from './calls
 import { Connections } from './connections.js'
 import { inflateSet } from './inflate-set.js'
 import { LeaderSearch, LeaderProbe } from './leader.js'
+import { withPrefetch } from './prefetched.js'
 import { Proofs } from './proofs.js'
 import { ProvenReads, type PlainReads, type ReadFrom } from './proven-reads.js'
 import { messageLifeMs, SigningTime } from './signing-time.js'
@@ -37,6 +39,7 @@ import type {
   CountersignClient,
   PreviewOptions,
   Read,
+  ReviewQuery,
   SignedMessage,
   SubmitResult,
 } from './types.js'
@@ -56,6 +59,8 @@ const defaults = {
 /** This leaves time for another node after one that has stopped answering. */
 const leaseDeadlineMs = 20_000
 const connectedRestMsMax = 6000
+
+const connectionsByClient = new WeakMap<CountersignClient, Connections>()
 
 /** Creates a client. Connections are opened on first use. Throws INPUT_INVALID. */
 export function connect(options: ConnectOptions): CountersignClient {
@@ -83,8 +88,11 @@ export function openClient(options: ConnectOptions): OpenedClient {
   const closing = new AbortController()
   // Every watch and every wait listens to this signal, and Node.js warns above ten listeners.
   setMaxListeners(0, closing.signal)
-  const connections = new Connections(options)
+  const shared = options.connectionsOf && connectionsByClient.get(options.connectionsOf)
+  const connections = shared ?? new Connections(options)
   const search = new LeaderSearch(addressesNow)
+  const { leader } = options
+  if (leader !== undefined && search.isGiven(leader)) search.hinted(leader, 0)
   const attempts: Attempts = {
     connections,
     search,
@@ -403,13 +411,31 @@ export function openClient(options: ConnectOptions): OpenedClient {
     get addresses() {
       return [...addressesNow()]
     },
+    get leader() {
+      return search.leader ?? undefined
+    },
+    connectToAll: () => connections.warm(search.addresses),
 
     close() {
       closing.abort()
-      connections.close()
+      if (shared === undefined) connections.close()
       leaseConnections?.close()
     },
   }
+  connectionsByClient.set(client, connections)
+  // A verifying client returns no value that it has not proven itself.
+  if (proofs === null) Object.assign(client, withPrefetch({ ...client }, getReview))
+
+  async function getReview({ asker = '', ...query }: ReviewQuery): Promise<Review | undefined> {
+    const how = { target: 'leader', isWrite: false } as const
+    try {
+      return await call(changesMethods.getReview, { ...query, asker }, how)
+    } catch (thrown) {
+      if (CountersignError.from(thrown).details['unsupportedCall'] === true) return undefined
+      throw thrown
+    }
+  }
+
   const warm: OpenedClient['warm'] = () => {
     connections.warm([search.forAny()])
   }

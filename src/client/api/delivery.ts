@@ -43,6 +43,29 @@ export interface DeliverySource extends EntrySource {
   readonly verify: (claimed: ClaimedDiff) => Promise<readonly ShownDiff[]>
   /** Also reads the rest of each file that the change touches, to show the lines around its own. */
   readonly readsFiles?: boolean
+  readonly ahead?: ReadAhead | undefined
+}
+
+/** The first read of `withDelivery`, begun before the diff was verified. */
+export interface ReadAhead {
+  readonly question: string
+  readonly entries: Promise<readonly EntryView[]>
+}
+
+/** Asks for the layouts while the old values are verified. The answer is used only if the verified diff has the same question. */
+export function readAhead(
+  unverified: readonly ShownDiff[],
+  source: DeliverySource,
+): ReadAhead | undefined {
+  // What is asked about a layout depends on its old value, which a node could have made up.
+  if (unverified.some(({ path }) => isLayoutPath(path))) return undefined
+  if (!unverified.some(({ path }) => isSettingPath(path))) return undefined
+  const first = readAround(deliveredEdits(unverified)).next()
+  if (first.done === true) return undefined
+  const entries = answer(first.value, source)
+  // The review may end before it needs the answer.
+  entries.catch(() => undefined)
+  return { question: JSON.stringify(first.value), entries }
 }
 
 /** `diff` has been verified. For the writes of a rollback plan, `earlier` is the diff of its change. */
@@ -145,6 +168,7 @@ async function verifyNeighbours(
 }
 
 async function answer(question: Question, source: DeliverySource): Promise<readonly EntryView[]> {
+  if (source.ahead?.question === JSON.stringify(question)) return source.ahead.entries
   if ('prefix' in question) return source.first(question.prefix, question.limit)
   const ask = (node: EntrySource): Promise<readonly EntryView[]> =>
     readMany(node, '/', question.paths)

@@ -10,7 +10,7 @@ export {
 } from './messages.js'
 export { readTrouble, type TroubleSource } from './read-trouble.js'
 export { createWriteCheck } from './check-writes.js'
-export { withDelivery } from './delivery.js'
+export { readAhead, withDelivery, type DeliverySource } from './delivery.js'
 export { verifyOldValues, type ClaimedWrite } from './old-values.js'
 export { composeProposal, type Proposal } from './proposals/compose.js'
 export { earlierObjections, type ObjectionSource } from './proposals/earlier-objections.js'

@@ -2,7 +2,13 @@
 export type { ClusterReads, ListedChange } from './cluster-reads.js'
 export { entriesAt } from './current-entries.js'
 export { manyEntriesAt } from './many-entries.js'
-export { withDelivery, type EntrySource } from './delivery.js'
+export {
+  readAhead,
+  withDelivery,
+  type DeliverySource,
+  type EntrySource,
+  type ReadAhead,
+} from './delivery.js'
 export type { ProposalAuthor } from './proposals/compose.js'
 export { withoutOrdinaryTerms } from './proposals/emergency-terms.js'
 export { leavesAsItIs, requestOfExtension } from './proposals/extension.js'

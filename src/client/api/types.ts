@@ -90,6 +90,10 @@ export interface ConnectOptions {
   readonly readAs?: ReadAs<AsyncSigner>
   /** Without `readAs`, this is asked for a key once a private cluster refuses a call. The call is then repeated. */
   readonly readAsIfPrivate?: () => Promise<ReadAs<AsyncSigner> | undefined>
+  /** The address to try first for calls that need the leader, such as `leader` of an earlier client. */
+  readonly leader?: string | undefined
+  /** Uses the connections of this client, and so its CA and key. They stay open until that client is closed. */
+  readonly connectionsOf?: CountersignClient
   /** Records a span for each call. Without it a call only has a request id. */
   readonly tracing?: ClientTracing
   /**
@@ -458,9 +462,27 @@ export interface CountersignClient {
   readonly mailbox: MailboxCalls
   /** The configured addresses. Call `status` on each to see the whole cluster. */
   readonly addresses: readonly string[]
+  /** The address that this client takes for the leader's, if it knows one. */
+  readonly leader?: string | undefined
+
+  /** Starts connecting to all nodes, for a caller that will soon ask a majority of them. */
+  connectToAll?(): void
+  /**
+   * Fetches in one call what a review of this change reads. The next such call of `listChanges`, `getChange`, `get` and
+   * `receipt` is answered from that, until the returned function is called. With older nodes it fetches nothing.
+   */
+  prefetchReview?(query: ReviewQuery): Promise<() => void>
 
   /** Closes all connections. Watches and pending calls fail with CANCELLED. */
   close(): void
+}
+
+export interface ReviewQuery {
+  /** The first 4 to 32 hex digits of the change's id. */
+  readonly idPrefix: string
+  readonly asker?: string | undefined
+  /** Also fetches the receipts that prove the old values. */
+  readonly withReceipts: boolean
 }
 
 export interface MailboxCalls {

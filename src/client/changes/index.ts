@@ -64,7 +64,14 @@ export {
 export { findCopies, findStoppedBackups, remainsText, requestOfRedaction } from './redaction.js'
 export { requestOfUndoing, stagesAgainText } from './undo-rollback.js'
 export { needPreview, previewMessage, refuseUnchanged, refuseUntimely, tierIn } from './preview.js'
-export { findChangeId, findChangeIds, readChange, type OpenChange } from './read-change.js'
+export {
+  changesAtOnce,
+  findChangeId,
+  findChangeIds,
+  readChange,
+  withPrefetched,
+  type OpenChange,
+} from './read-change.js'
 export { readTimeline, timeOfWrite, type HistoryRequest } from './read-timeline.js'
 export { readUnits, type UnitsOfChange } from './read-units.js'
 export {

@@ -10,7 +10,8 @@ import { canonicalText } from '../../core/signing/index.js'
 import type { CountersignClient, ReadOptions } from '../api/index.js'
 
 type Entries = readonly EntryView[]
-type Read = (client: CountersignClient, options: ReadOptions) => Promise<Entries>
+export type NodeReads = Pick<CountersignClient, 'get' | 'list'>
+type Read = (node: NodeReads, options: ReadOptions) => Promise<Entries>
 
 export interface NodeAccess {
   readonly client: () => Promise<CountersignClient>
@@ -65,15 +66,56 @@ async function readCaughtUp(
   read: Read,
   signal: AbortSignal,
 ): Promise<Entries | null> {
+  // Most nodes have applied their whole log, so the first read goes out beside the question.
+  let early: Promise<DatedEntries | undefined> | undefined = readDated(client, read, signal).catch(
+    () => undefined,
+  )
   let logged: number | undefined
   for (let time = 0; time < catchUp.times && !signal.aborted; time += 1) {
     const status = await client.status(address, { signal, deadlineMs: silentMs })
     if (!status.ready) return null
     logged ??= status.lastIndex
+    const first = await early
+    if (first && first.revision >= logged) return first.entries
+    early = undefined
     if (status.appliedIndex >= logged) return read(client, { local: true, signal })
     await pause(catchUp.pauseMs, signal)
   }
   return null
+}
+
+interface DatedEntries {
+  readonly entries: Entries
+  /** The oldest state that any of the calls has seen. */
+  readonly revision: number
+}
+
+async function readDated(
+  client: CountersignClient,
+  read: Read,
+  signal: AbortSignal,
+): Promise<DatedEntries> {
+  let revision = Infinity
+  async function dated<Answer extends { readonly revision: number }>(
+    call: Promise<Answer>,
+  ): Promise<Answer> {
+    try {
+      const answer = await call
+      revision = Math.min(revision, answer.revision)
+      return answer
+    } catch (thrown) {
+      // UNKNOWN_PATH says at which revision the path was empty.
+      const said = CountersignError.from(thrown).details['revision']
+      revision = Math.min(revision, typeof said === 'number' ? said : -1)
+      throw thrown
+    }
+  }
+  const node: NodeReads = {
+    get: (path, options) => dated(client.get(path, options)),
+    list: (prefix, options) => dated(client.list(prefix, options)),
+  }
+  const entries = await read(node, { local: true, signal })
+  return { entries, revision }
 }
 
 function ignoreFailure(thrown: unknown): void {

@@ -33,6 +33,7 @@ import { readSourceUnits } from './read-units.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import {
   deliveredSheet,
+  readLayoutsAhead,
   unasked,
   verifiedDiff,
   type ClusterAccess,
@@ -106,6 +107,9 @@ export async function readChange(
   )
   const { claimed, moved } = compareWithCurrent(found, entries)
   const isCurrent = isShownAsDiff(change.state, body.kind)
+  // Today's layouts say nothing about what a closed change did.
+  const isDelivered = isCurrent && options.showsDiff !== false
+  const ahead = isDelivered ? await readLayoutsAhead(access, claimed.diff, read) : undefined
   const checked = async () =>
     options.showsDiff === false ? unasked(claimed) : verifiedDiff(access, claimed, read)
   const reviewed = {
@@ -122,8 +126,6 @@ export async function readChange(
     ...(await targetOf(client, body, read)),
     ...definedFields(opened, ['rationale', 'idToken']),
   }
-  // Today's layouts say nothing about what a closed change did.
-  const isDelivered = isCurrent && options.showsDiff !== false
   // A source that cannot be read must not keep anybody from rejecting the change.
   const leftOut = isCurrent
     ? ((await warnOfLeftOut(client, change, opened.rationale, read).catch(ignoreFailure)) ?? [
@@ -141,13 +143,41 @@ export async function readChange(
     opened,
     revision,
     reviewed: isDelivered
-      ? await withLoginVerdict(access, await deliveredSheet(access, reviewed, read))
+      ? await withLoginVerdict(access, await deliveredSheet(access, reviewed, { ...read, ahead }))
       : reviewed,
     moved,
     writers: claimed.writers,
     ...(isDelivered && { sourceUnits: await readSourceUnits(client, change, read) }),
     objections: await earlierObjections(client, change, body, read),
     previous: options.showsDiff === false ? [] : await previousVersions(client, change, body, read),
+  }
+}
+
+/** A node limits the concurrent requests of one caller. */
+export const changesAtOnce = 4
+
+/** Runs `review`, whose first reads of these changes then cost one round trip. `texts` are ids or prefixes of them. */
+export async function withPrefetched<Result>(
+  client: CountersignClient,
+  texts: readonly string[],
+  { asker, showsDiff = true, local = false }: OpenOptions,
+  review: () => Promise<Result>,
+): Promise<Result> {
+  if (local) return review()
+  // The layouts of a diff come from a majority.
+  if (showsDiff) client.connectToAll?.()
+  const fetched = await Promise.allSettled(
+    texts
+      .slice(0, changesAtOnce)
+      .map(async (text) =>
+        client.prefetchReview?.({ idPrefix: parseId(text), asker, withReceipts: showsDiff }),
+      ),
+  )
+  try {
+    for (const one of fetched) if (one.status === 'rejected') throw one.reason
+    return await review()
+  } finally {
+    for (const one of fetched) if (one.status === 'fulfilled') one.value?.()
   }
 }
 

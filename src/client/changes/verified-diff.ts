@@ -1,6 +1,12 @@
 /** Verifies the old values of a diff against the trusted genesis. */
 import { knownValueOf } from '../../domain/wording/documents/index.js'
-import { withDelivery, type EntrySource } from '../api/internal.js'
+import {
+  readAhead,
+  withDelivery,
+  type DeliverySource,
+  type EntrySource,
+  type ReadAhead,
+} from '../api/internal.js'
 import {
   createWriteCheck,
   verifyOldValues,
@@ -18,7 +24,7 @@ import {
 } from '../../domain/wording/review/index.js'
 import { canonicalText, sha256Hex } from '../../core/signing/index.js'
 import type { Genesis, ProposeBody } from '../../core/approval/index.js'
-import { readByMajority, type NodeAccess } from './majority-read.js'
+import { readByMajority, type NodeAccess, type NodeReads } from './majority-read.js'
 import type { Deployment } from './change-request.js'
 
 /** A node waits two seconds for cosignatures. A local read gives up sooner, because there may be no majority. */
@@ -73,34 +79,44 @@ interface DeliveryOptions {
   readonly local?: boolean
   /** For the writes of a rollback plan: the diff of its change. */
   readonly earlier?: readonly ShownDiff[]
+  readonly ahead?: ReadAhead | undefined
 }
 
 /** Adds what layouts make of a verified diff for readers. */
 export async function deliveredDiff(
   access: ClusterAccess,
   diff: readonly ShownDiff[],
-  { local = false, earlier }: DeliveryOptions = {},
+  { local = false, earlier, ahead }: DeliveryOptions = {},
 ): Promise<readonly ShownDiff[]> {
+  const source = await deliverySource(access, local)
+  return withDelivery(diff, { ...source, readsFiles: !isOneScalar(diff), ahead }, earlier)
+}
+
+/** Begins the first read of `deliveredSheet`, which takes the result as `ahead`. */
+export async function readLayoutsAhead(
+  access: ClusterAccess,
+  unverified: readonly ShownDiff[],
+  { local = false }: DeliveryOptions = {},
+): Promise<ReadAhead | undefined> {
+  return readAhead(unverified, await deliverySource(access, local))
+}
+
+async function deliverySource(access: ClusterAccess, local: boolean): Promise<DeliverySource> {
   const client = await access.client()
   const read = { local, reader: 'tree' } as const
-  const sourceOf = (node: CountersignClient, how: ReadOptions = {}): EntrySource => ({
+  const sourceOf = (node: NodeReads, how: ReadOptions = {}): EntrySource => ({
     get: (path) => node.get(path, { ...read, ...how }),
     first: async (prefix, limit) => (await node.list(prefix, { ...read, ...how, limit })).value,
   })
-  return withDelivery(
-    diff,
-    {
-      ...sourceOf(client),
-      // A local read is for the time when there is no majority.
-      ...(!local && {
-        byMajority: async (ask) =>
-          (await readByMajority(access, (node, how) => ask(sourceOf(node, how)))).entries,
-      }),
-      verify: (claimed) => verifiedDiff(access, claimed, read),
-      readsFiles: !isOneScalar(diff),
-    },
-    earlier,
-  )
+  return {
+    ...sourceOf(client),
+    // A local read is for the time when there is no majority.
+    ...(!local && {
+      byMajority: async (ask) =>
+        (await readByMajority(access, (node, how) => ask(sourceOf(node, how)))).entries,
+    }),
+    verify: (claimed) => verifiedDiff(access, claimed, read),
+  }
 }
 
 /** A terminal shows this best as its path and two lines. */
@@ -130,9 +146,10 @@ export async function verifiedSheet(
   isRead = true,
 ): Promise<Reviewed> {
   const claimed = { diff: reviewed.diff, base: reviewed.body.base, writers: reviewed.writers }
+  const ahead = isRead ? await readLayoutsAhead(access, claimed.diff) : undefined
   const diff = isRead ? await verifiedDiff(access, claimed) : unasked(claimed)
   const sheet = { ...reviewed, diff, defaults: (await access.cluster()).genesis.defaults }
-  return isRead ? deliveredSheet(access, sheet) : sheet
+  return isRead ? deliveredSheet(access, sheet, { ahead }) : sheet
 }
 
 export function unasked(claimed: ClaimedDiff): readonly ShownDiff[] {

@@ -1,7 +1,7 @@
 /** What a review reads around a change, and what it says if that fails. */
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import { withDelivery, type DeliverySource } from '../../../src/client/api/delivery.js'
+import { readAhead, withDelivery, type DeliverySource } from '../../../src/client/api/delivery.js'
 import { verifyOldValues } from '../../../src/client/api/old-values.js'
 import {
   sentencesOf,
@@ -55,6 +55,19 @@ await t.test('an ordinary change under 100,000 values reads a few', async (t) =>
   t.strictSame([await said(write('/a/many/new', 8), source), entriesRead], ['', 2])
   await said(write('/a/~layout', { ...layout, bare: [] }), source)
   t.equal(entriesRead, 2)
+})
+
+await t.test('layouts that were read ahead serve only the same question', async (t) => {
+  const diff = write('/a/zone', 'no')
+  const usual = await said(diff, source)
+  const ahead = readAhead(diff, source)
+  await ahead?.entries
+  entriesRead = 0
+  t.strictSame([await said(diff, { ...source, ahead }), entriesRead], [usual, 0])
+  const other = readAhead(write('/b/zone', 'no'), source)
+  t.equal(await said(diff, { ...source, ahead: other }), usual)
+  t.not(usual, '')
+  t.equal(readAhead(write('/a/~layout', {}), source), undefined, 'its old value is not verified')
 })
 
 await t.test('a layout over too many values says so, and its JSON is shown', async (t) => {

@@ -139,6 +139,7 @@ export const connect = object(
   { addresses: strings, trust: ifDefined(trust) },
   {
     via: string,
+    leader: string,
     addressesNow: callable,
     ca: formOf(
       'PEM text, or a function that returns it',
