@@ -72,6 +72,15 @@ const inBrowser = {
   inject: [path.join(signing, 'in-browser', 'buffer.ts')],
 }
 
+/**
+ * Most links lead to the review of a change. By default its code would be sixty files that import each other, and a
+ * browser would fetch them in a dozen round trips.
+ */
+const viewGroups = [
+  { name: 'main', tags: ['$initial'], priority: 2 },
+  { name: 'review', test: /[\\/]web[\\/]views[\\/]change\.tsx$/, priority: 1 },
+]
+
 const page = path.join('src', 'web')
 const web = path.join(out, 'web')
 // Workers are bundled separately, so that the page does not load code that only a worker needs.
@@ -128,6 +137,7 @@ async function bundleViews() {
     comments: false,
     sourcemap: true,
     hashCharacters: 'hex',
+    codeSplitting: { groups: viewGroups },
   })
   await made.close()
   return output.flatMap(({ moduleIds = [] }) => moduleIds)

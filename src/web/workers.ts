@@ -23,8 +23,14 @@ const rules: ScriptPolicy = {
 const policy =
   (globalThis as WithTrustedTypes).trustedTypes?.createPolicy('countersign-workers', rules) ?? rules
 
-/** Returns a function that sends a request to the worker, which is started on first use, and waits for its reply. */
-export function connectWorker(name: (typeof names)[number]): (request: object) => Promise<unknown> {
+interface Connected {
+  /** Sends a request to the worker, and waits for its reply. */
+  (request: object): Promise<unknown>
+  /** Loads the worker ahead of its first request. */
+  readonly start: () => void
+}
+
+export function connectWorker(name: (typeof names)[number]): Connected {
   const waiting = new Map<number, (reply: unknown) => void>()
   let worker: Worker | undefined
   let asked = 0
@@ -36,10 +42,11 @@ export function connectWorker(name: (typeof names)[number]): (request: object) =
     })
     return started
   }
-  return (request) => {
+  const ask = (request: object): Promise<unknown> => {
     worker ??= start()
     asked += 1
     worker.postMessage({ ...request, number: asked })
     return new Promise((resolve) => waiting.set(asked, resolve))
   }
+  return Object.assign(ask, { start: () => void (worker ??= start()) })
 }

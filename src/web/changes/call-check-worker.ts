@@ -5,6 +5,8 @@ import type { ReceiptRequest, CheckReply, WritesRequest } from './check-worker.j
 
 const ask = connectWorker('judge')
 
+export const startCheckWorker = ask.start
+
 export function checkReceipt(
   receipt: Uint8Array,
   trusted: ReceiptRequest['trusted'],

@@ -1,7 +1,12 @@
 /** Verifies the old values of a difference in the browser, as the command line does. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { CountersignError } from '../../base/errors.js'
-import { verifyOldValues, withDelivery } from '../../client/api/in-browser.js'
+import {
+  readAhead,
+  verifyOldValues,
+  withDelivery,
+  type DeliverySource,
+} from '../../client/api/in-browser.js'
 import {
   isShownAsDiff,
   withDoubt,
@@ -36,14 +41,22 @@ export function verifyDiff(claimed: ClaimedDiff, clusterId: string): Promise<rea
 
 type Diffs = Pick<OpenedChange, 'diff' | 'rollbackDiff'>
 
-/** Adds what layouts make of a verified diff, and of its rollback plan, for readers. */
-export async function delivered({ diff, rollbackDiff }: Diffs, clusterId: string): Promise<Diffs> {
-  const source: Parameters<typeof withDelivery>[1] = {
+function deliverySource(clusterId: string): DeliverySource {
+  return {
     get: nodeClient.get,
     first: async (prefix, limit) => (await nodeClient.list(prefix, { limit })).value,
     verify: (claimed) => verifyDiff(claimed, clusterId),
     readsFiles: true,
   }
+}
+
+/** Adds what layouts make of a verified diff, and of its rollback plan, for readers. */
+export async function delivered(
+  { diff, rollbackDiff }: Diffs,
+  clusterId: string,
+  ahead?: DeliverySource['ahead'],
+): Promise<Diffs> {
+  const source = { ...deliverySource(clusterId), ahead }
   return {
     diff: await withDelivery(diff, source),
     rollbackDiff: await withDelivery(rollbackDiff, source, diff),
@@ -53,9 +66,11 @@ export async function delivered({ diff, rollbackDiff }: Diffs, clusterId: string
 /** Verifies the old values of a change, and for one that is in review adds what layouts make of it. */
 export async function verifiedDiffs(given: OpenedChange): Promise<Diffs> {
   const { base, clusterId, kind } = given.opened.body
+  const isCurrent = isShownAsDiff(given.change.state, kind)
+  const ahead = isCurrent ? readAhead(given.diff, deliverySource(clusterId)) : undefined
   const diff = await verifyDiff({ ...given, base }, clusterId)
   const plain = { diff, rollbackDiff: given.rollbackDiff }
-  return isShownAsDiff(given.change.state, kind) ? delivered(plain, clusterId) : plain
+  return isCurrent ? delivered(plain, clusterId, ahead) : plain
 }
 
 /** How long the page waits for proofs before it shows the new values in full. */

@@ -14,6 +14,7 @@ import type { ChangeAnswer } from '../../server/api/admin/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { Approvals } from '../changes/approvals.js'
+import { startCheckWorker } from '../changes/call-check-worker.js'
 import { ChangeHeader } from '../changes/change-header.js'
 import { Checks } from '../changes/checks.js'
 import { useMayComment } from '../changes/comment-form.js'
@@ -61,9 +62,10 @@ function FetchedChange({ id }: { readonly id: string }) {
   const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs)
   const followed = useRef({ isOpen: true, logTimeMs })
   if (followed.current.isOpen) followed.current.logTimeMs = logTimeMs
-  const path = clusterId === undefined ? null : changePath(id, signer?.person)
+  // The worker and the change load beside the node's state, because each would otherwise cost a round trip of its own.
+  useEffect(startCheckWorker, [])
   const answer = useAnswer<ChangeAnswer>(
-    path,
+    changePath(id, signer?.person),
     [updated, snapshot, followed.current.logTimeMs].join(),
   )
   followed.current.isOpen = answer.kind !== 'ready' || isOpen(answer.value.change.state)

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -45,9 +46,16 @@ function senderOf(folder: string, name: string) {
   const headers = isNamedByContent.test(name) ? { 'cache-control': forever } : {}
   const isCode = /\.(js|css)$/.test(name)
   let packed: Promise<Buffer> | undefined
+  let etag: string | undefined
   return async (request: FastifyRequest, reply: FastifyReply): Promise<Buffer> => {
     const content = kept ?? read()
     void reply.type(contentType).headers({ ...headers, vary: 'accept-encoding' })
+    if (isCode && !isNamedByContent.test(name)) {
+      // The browser asks each time, because an upgrade changes these files under the same name.
+      etag ??= `W/"${createHash('sha256').update(content).digest('base64url')}"`
+      void reply.headers({ etag, 'cache-control': 'private, no-cache' })
+      if (request.headers['if-none-match'] === etag) return reply.code(304).send()
+    }
     if (!isCode || !acceptsGzip.test(String(request.headers['accept-encoding']))) return content
     // Each file is compressed once, at its first request and outside the event loop.
     packed ??= promisify(gzip)(content)

@@ -346,7 +346,7 @@ await t.test('every answer carries the security headers', async (t) => {
         'x-content-type-options': 'nosniff',
         'x-frame-options': 'DENY',
         'referrer-policy': 'no-referrer',
-        'cache-control': 'no-store',
+        'cache-control': url === '/page/main.js' ? 'private, no-cache' : 'no-store',
       },
       url,
     )
@@ -395,6 +395,23 @@ await t.test('the code of the page is compressed for a browser that accepts it',
   t.match(packed.headers, { 'content-encoding': 'gzip', vary: 'accept-encoding' })
   t.equal(plain.headers['content-encoding'], undefined)
   t.equal(gunzipSync(packed.rawPayload).toString(), plain.body)
+})
+
+await t.test('a browser keeps the code of the page until the node has another', async (t) => {
+  const { server } = setup(t)
+  const get = (name: string, etag = '') =>
+    server.inject({ url: `/page/${name}`, headers: { 'if-none-match': etag } })
+  const { etag } = (await get('main.js')).headers
+  t.match(await get('main.js', etag), { statusCode: 304, rawPayload: { length: 0 } })
+  t.equal((await get('main.css', etag)).statusCode, 200)
+})
+
+await t.test('the review of a change is one file of code, besides the first view', async (t) => {
+  const { server } = setup(t)
+  const code = async (name: string) => (await server.inject(`/page/${name}`)).body
+  const [review = ''] = /review-\w+\.js/.exec(await code('main.js')) ?? []
+  const imported = [...(await code(review)).matchAll(/from"\.\/([a-z]+)/g)].map(([, name]) => name)
+  t.same(imported.sort(), ['main', 'rolldown'], "the other is the bundler's own helper")
 })
 
 await t.test('an address that cannot be decoded is refused like any other input', async (t) => {
