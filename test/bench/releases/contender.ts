@@ -7,6 +7,7 @@ import { launch, type RunningCluster } from '../../../src/tasks/provisioning/lau
 import { readKeyFile } from '../../../src/core/signing/key-file.js'
 import { liftedLimits, loopbackNodes, type BenchPeople } from '../bench-cluster.js'
 import { cpuSecondsOfChildren, exactCpuMs } from '../cost.js'
+import { makeRoomForProxies, moveLeaderFromFirst, openSlowLinks } from './slow-links.js'
 
 /** What one step took, in milliseconds. */
 export interface Cost {
@@ -30,6 +31,7 @@ export class Contender {
   /** Holds the cluster, the settings files and what the commands remember. */
   readonly folder: string
   readonly running: RunningCluster
+  #links: Awaited<ReturnType<typeof openSlowLinks>> | undefined
 
   private constructor(program: string, folder: string, running: RunningCluster) {
     this.program = program
@@ -37,13 +39,27 @@ export class Contender {
     this.running = running
   }
 
-  static async start(program: string, folder: string): Promise<Contender> {
+  static async start(program: string, folder: string, roundTripMs = 0): Promise<Contender> {
     await mkdir(folder)
     const directory = path.join(folder, 'cluster')
     await runOrThrow(program, folder, ['init', '--example', ...loopbackNodes(3)])
+    if (roundTripMs > 0) await makeRoomForProxies(directory)
     const environment = { COUNTERSIGN_LOG_LEVEL: 'warn', ...liftedLimits }
     const running = await launch({ directory, program, environment, readyWithinMs: 120_000 })
-    return new Contender(program, folder, running)
+    const contender = new Contender(program, folder, running)
+    await moveLeaderFromFirst(running)
+    if (roundTripMs > 0) contender.#links = await openSlowLinks(running, roundTripMs)
+    return contender
+  }
+
+  async stop(): Promise<void> {
+    for (const proxy of this.#links?.all ?? []) await proxy.close()
+    await this.running.stop()
+  }
+
+  /** The address of the first node's web page, as a person reaches it. */
+  get page(): string {
+    return `http://${this.#links?.page.address ?? this.running.file.nodes[0]?.status ?? ''}/`
   }
 
   get environment(): Readonly<Record<string, string>> {

@@ -12,7 +12,7 @@ import { takeTurns } from './take-turns.js'
 import { tasksOf, warmUp, type Task } from './tasks.js'
 
 /** These are commits, because release 0.3 reports another version. */
-const releases = { '0.3': 'c120373e', '0.4': '523d0dc1' }
+const releases = { '0.3': 'c120373e', '0.5': '08a2e222' }
 
 /** The costs of a step: those of this build first, then those of the other builds. */
 interface Row {
@@ -24,16 +24,17 @@ interface Row {
 export async function runReleases(flags: BenchFlags): Promise<number> {
   const rounds = Number(flags.rounds ?? (flags.quick === true ? 1 : 3))
   const only = flags.only?.split(',')
+  const roundTripMs = Number(flags['round-trip-ms'] ?? 0)
   const tasks = tasksOf(rounds).filter(({ name }) => only?.includes(name) ?? true)
-  if (!Number.isSafeInteger(rounds) || rounds < 1 || tasks.length === 0) {
+  if (!Number.isSafeInteger(rounds) || rounds < 1 || !(roundTripMs >= 0) || tasks.length === 0) {
     const names = tasksOf(1).map(({ name }) => name)
     console.error(
-      `Usage: npm run bench -- --releases [--rounds N] [--only ${names.join(',')}] [--dir CHECKOUT] [--quick] [--json]`,
+      `Usage: npm run bench -- --releases [--rounds N] [--only ${names.join(',')}] [--round-trip-ms N] [--dir CHECKOUT] [--quick] [--json]`,
     )
     return 2
   }
   const others = await otherPrograms(flags.dir)
-  const rows = await measure([programPath, ...others.values()], tasks)
+  const rows = await measure([programPath, ...others.values()], tasks, roundTripMs)
   progress('')
   const [load = 0] = loadavg()
   if (flags.json === true) {
@@ -64,14 +65,18 @@ async function otherPrograms(checkout: string | undefined): Promise<ReadonlyMap<
   return programs
 }
 
-async function measure(programs: readonly string[], tasks: readonly Task[]): Promise<Row[]> {
+async function measure(
+  programs: readonly string[],
+  tasks: readonly Task[],
+  roundTripMs: number,
+): Promise<Row[]> {
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-releases-'))
   const builds: Contender[] = []
   const samples = new Map<string, Cost[][]>()
   try {
     for (const [at, program] of programs.entries()) {
       progress(`starting cluster ${at + 1} of ${programs.length}`)
-      builds.push(await Contender.start(program, path.join(folder, String(at))))
+      builds.push(await Contender.start(program, path.join(folder, String(at)), roundTripMs))
     }
     for (const [done, task] of tasks.entries()) {
       for await (const [at, [what, cost]] of takeTurns(builds.map(task.steps))) {
@@ -83,7 +88,7 @@ async function measure(programs: readonly string[], tasks: readonly Task[]): Pro
       }
     }
   } finally {
-    await Promise.all(builds.map(({ running }) => running.stop()))
+    await Promise.all(builds.map((build) => build.stop()))
     await rm(folder, { recursive: true, force: true })
   }
   return [...samples].map(([what, byBuild]) => ({ what, costs: byBuild.map(typicalOf) }))
@@ -103,6 +108,7 @@ function typicalOf(costs: readonly Cost[]): Cost {
 function tableOf(rows: readonly Row[]): readonly string[] {
   const cell = ({ costs }: Row, field: keyof Cost): string => {
     const [own = Number.NaN, ...others] = costs.map((cost) => cost[field])
+    if (Number.isNaN(own)) return ''
     const ratios = others.map((other) => (own / other).toFixed(2))
     return `${Math.round(own).toLocaleString('en')} ms (${ratios.join(', ')})`
   }

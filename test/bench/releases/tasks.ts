@@ -9,6 +9,7 @@ import type { BenchPerson } from '../bench-cluster.js'
 import { exactCpuMs } from '../cost.js'
 import { writerOf } from '../load.js'
 import type { Contender, Cost } from './contender.js'
+import { hasBrowser, visitReview } from './review-page.js'
 
 /** Yields the name and cost of each step, so that the builds can take turns step by step. */
 export type Steps = AsyncGenerator<readonly [name: string, cost: Cost], void>
@@ -21,6 +22,9 @@ export interface Task {
 export function tasksOf(rounds: number): readonly Task[] {
   return [
     { name: 'change', steps: (build) => changeOneValue(build, 3 * rounds) },
+    ...(hasBrowser
+      ? [{ name: 'page', steps: (build: Contender) => openReview(build, 2 * rounds) }]
+      : []),
     { name: 'exec', steps: (build) => startExec(build, 3 * rounds) },
     { name: 'agent', steps: (build) => deliverToFile(build, 10 * rounds) },
     { name: 'file', steps: (build) => importFile(build, 2400, rounds) },
@@ -51,6 +55,20 @@ async function* changeOneValue(build: Contender, rounds: number): Steps {
       const approved = await build.measure(approval(changeId, person))
       yield [round === 0 ? warmUp : '`approve`, one value', approved]
     }
+    yield [round === 0 ? warmUp : '`get`', await build.measure(['get', '/prod/one/value'])]
+  }
+}
+
+async function* openReview(build: Contender, rounds: number): Steps {
+  const propose = async (value: number): Promise<readonly string[]> =>
+    changeIdsIn((await build.measure([...proposal, '--set', `/prod/page/value=${value}`])).stdout)
+  await approveUnseen(build, await propose(1), ['bob', 'carol'])
+  const [changeId = ''] = await propose(2)
+  let isFirst = true
+  for await (const { first, later } of visitReview(build, changeId, rounds + 1)) {
+    yield [isFirst ? warmUp : 'the review page, first visit', first]
+    yield [isFirst ? warmUp : 'the review page, later visits', later]
+    isFirst = false
   }
 }
 
