@@ -9,6 +9,7 @@ const options = {
   load: { type: 'boolean' },
   peer: { type: 'string' },
   releases: { type: 'boolean' },
+  private: { type: 'boolean' },
   'round-trip-ms': { type: 'string' },
   floor: { type: 'boolean' },
   curve: { type: 'boolean' },

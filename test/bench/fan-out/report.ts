@@ -13,7 +13,7 @@ import { etcdVersion } from '../peer/etcd-process.js'
 import { edgeSource, etcdSource } from './sources.js'
 import type { Source } from './watch-target.js'
 
-const full = { watchers: 10_000, changes: 100 }
+const full = { watchers: 10_000, changes: 30 }
 const quick = { watchers: 1_000, changes: 20 }
 const program = fileURLToPath(new URL('watchers-process.js', import.meta.url))
 
@@ -29,7 +29,10 @@ export async function runFanOut(flags: {
   const cluster = await startBenchCluster()
   const figures = []
   try {
-    figures.push(await measure(await edgeSource(cluster, folder), size))
+    for (const watchers of ['replicas', 'plain watchers'] as const) {
+      const own = await mkdtemp(path.join(folder, 'edge-'))
+      figures.push(await measure(await edgeSource(cluster, own, watchers), size))
+    }
   } finally {
     await cluster.remove()
     await rm(folder, { recursive: true, force: true })

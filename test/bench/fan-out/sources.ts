@@ -8,11 +8,16 @@ import { configMethods } from '../../../src/wire/index.js'
 import type { BenchCluster } from '../bench-cluster.js'
 import { changeWriter } from '../edge/writer.js'
 import { startEtcd } from '../peer/etcd-process.js'
-import type { Source } from './watch-target.js'
+import { numberMark, type Source } from './watch-target.js'
 
 const prefix = '/prod/bench/'
 
-export async function edgeSource(cluster: BenchCluster, folder: string): Promise<Source> {
+/** A replica names itself, for stages, and gets the receipt of each change. A plain watcher does neither. */
+export async function edgeSource(
+  cluster: BenchCluster,
+  folder: string,
+  watchers: 'replicas' | 'plain watchers',
+): Promise<Source> {
   const { directory, ca } = cluster.running.file
   const certificate = path.join(folder, 'edge')
   const made = await runProgram([
@@ -44,9 +49,16 @@ export async function edgeSource(cluster: BenchCluster, folder: string): Promise
   while (!(await fetch(`${edge.url}/readyz`)).ok) await delay(50)
   const client = cluster.connect()
   const write = await changeWriter(cluster, client)
-  const request = configMethods.watch.request.encode({ prefix })
+  const request = configMethods.watch.request.encode({
+    prefix,
+    ...(watchers === 'replicas' && {
+      receipts: 'certified',
+      deflate: true,
+      reader: { unit: `unit-${numberMark}` },
+    }),
+  })
   return {
-    name: 'countersign edge',
+    name: `edge, ${watchers}`,
     pid: edge.pid,
     watched: {
       url: `https://${edge.grpc}`,

@@ -1,3 +1,6 @@
+/** In a request, each watcher replaces this by its own number. */
+export const numberMark = '0000000'
+
 /** Describes a server to the watcher program, which is the same for both systems. */
 export interface WatchTarget {
   readonly url: string

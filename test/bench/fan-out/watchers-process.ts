@@ -6,7 +6,7 @@
 import http2 from 'node:http2'
 import { percentile } from '../cost.js'
 import { nowMs, type ArrivalTimes } from '../edge/reader-pool.js'
-import type { WatchTarget } from './watch-target.js'
+import { numberMark, type WatchTarget } from './watch-target.js'
 
 const watched = JSON.parse(process.argv[2] ?? '') as WatchTarget
 const size = Number(process.argv[3])
@@ -29,7 +29,12 @@ function framed(message: Buffer): Buffer {
   return Buffer.concat([head, message])
 }
 
-const request = framed(Buffer.from(watched.request, 'base64'))
+function requestOf(watcher: number): Buffer {
+  const text = Buffer.from(watched.request, 'base64').toString('latin1')
+  const own = text.replace(numberMark, String(watcher).padStart(numberMark.length, '0'))
+  return framed(Buffer.from(own, 'latin1'))
+}
+
 const marker = Buffer.from(watched.marker)
 const sessions = Array.from({ length: connections }, () =>
   http2.connect(watched.url, watched.ca === undefined ? {} : { ca: watched.ca }),
@@ -43,7 +48,7 @@ function received(): void {
 }
 
 /** Resolves on the first response, which shows that the watch is established. */
-function follow(session: http2.ClientHttp2Session): Promise<void> {
+function follow(session: http2.ClientHttp2Session, request: Buffer): Promise<void> {
   return new Promise((resolve) => {
     const stream = session.request({
       ':method': 'POST',
@@ -75,7 +80,7 @@ for (let open = 0; open < size; open += openedAtOnce) {
   const some = Array.from({ length: Math.min(openedAtOnce, size - open) }, (_, n) => {
     const session = sessions[(open + n) % connections]
     if (session === undefined) throw new Error('there is no connection')
-    return follow(session)
+    return follow(session, requestOf(open + n))
   })
   await Promise.all(some)
 }

@@ -26,27 +26,38 @@ const quietWithinMs = 20_000
 /** On a busy machine, a call about a large change can take longer than the usual limit. */
 const patience = ['--timeout', '120s']
 
+export interface Setup {
+  readonly program: string
+  readonly roundTripMs: number
+  /** If set, every reader has a key, so that the two kinds of cluster can be compared. */
+  readonly access?: 'private' | 'open'
+}
+
 export class Contender {
   readonly program: string
+  readonly access: Setup['access']
   /** Holds the cluster, the settings files and what the commands remember. */
   readonly folder: string
   readonly running: RunningCluster
   #links: Awaited<ReturnType<typeof openSlowLinks>> | undefined
 
-  private constructor(program: string, folder: string, running: RunningCluster) {
+  private constructor({ program, access }: Setup, folder: string, running: RunningCluster) {
     this.program = program
+    this.access = access
     this.folder = folder
     this.running = running
   }
 
-  static async start(program: string, folder: string, roundTripMs = 0): Promise<Contender> {
+  static async start(setup: Setup, folder: string): Promise<Contender> {
+    const { program, roundTripMs, access } = setup
     await mkdir(folder)
     const directory = path.join(folder, 'cluster')
-    await runOrThrow(program, folder, ['init', '--example', ...loopbackNodes(3)])
+    const init = ['init', '--example', ...(access === 'private' ? ['--private'] : [])]
+    await runOrThrow(program, folder, [...init, ...loopbackNodes(3)], environmentIn(folder))
     if (roundTripMs > 0) await makeRoomForProxies(directory)
     const environment = { COUNTERSIGN_LOG_LEVEL: 'warn', ...liftedLimits }
     const running = await launch({ directory, program, environment, readyWithinMs: 120_000 })
-    const contender = new Contender(program, folder, running)
+    const contender = new Contender(setup, folder, running)
     await moveLeaderFromFirst(running)
     if (roundTripMs > 0) contender.#links = await openSlowLinks(running, roundTripMs)
     return contender
@@ -63,7 +74,7 @@ export class Contender {
   }
 
   get environment(): Readonly<Record<string, string>> {
-    return environmentIn(this.folder)
+    return { ...environmentIn(this.folder), ...(this.access && { COUNTERSIGN_AS: 'alice' }) }
   }
 
   /** Nothing else may start a process meanwhile, because all children's processor time counts as the command's. */
@@ -72,7 +83,12 @@ export class Contender {
   > {
     const nodesBefore = await this.nodesCpuMsWhenQuiet()
     const [ownBefore, beganMs] = [cpuSecondsOfChildren(), performance.now()]
-    const stdout = await runOrThrow(this.program, this.folder, [command, ...patience, ...words])
+    const stdout = await runOrThrow(
+      this.program,
+      this.folder,
+      [command, ...patience, ...words],
+      this.environment,
+    )
     const wallMs = performance.now() - beganMs
     const ownCpuMs = (cpuSecondsOfChildren() - ownBefore) * 1000
     const nodesCpuMs = (await this.nodesCpuMsWhenQuiet()) - nodesBefore
@@ -112,8 +128,12 @@ function environmentIn(folder: string): Readonly<Record<string, string>> {
   }
 }
 
-async function runOrThrow(program: string, folder: string, words: string[]): Promise<string> {
-  const environment = environmentIn(folder)
+async function runOrThrow(
+  program: string,
+  folder: string,
+  words: string[],
+  environment: Readonly<Record<string, string>>,
+): Promise<string> {
   const { code, stdout, stderr } = await runProgram(words, { program, environment, cwd: folder })
   if (code === 0) return stdout
   throw new Error(

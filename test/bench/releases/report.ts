@@ -1,4 +1,7 @@
-/** `npm run bench -- --releases`: measures this build beside earlier releases in one run, and prints the ratios. */
+/**
+ * `npm run bench -- --releases`: measures this build beside earlier releases in one run, and prints the ratios.
+ * With `--private`, it measures a private cluster of this build beside an open one.
+ */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { loadavg, tmpdir } from 'node:os'
 import path from 'node:path'
@@ -7,7 +10,7 @@ import { programPath } from '../../../cluster/testing/harness/program.js'
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, median } from '../cost.js'
 import { markdownTable } from '../markdown-table.js'
-import { Contender, type Cost } from './contender.js'
+import { Contender, type Cost, type Setup } from './contender.js'
 import { takeTurns } from './take-turns.js'
 import { tasksOf, warmUp, type Task } from './tasks.js'
 
@@ -23,7 +26,7 @@ interface Row {
 /** Resolves to the exit status: 2 for a usage error, else 0. */
 export async function runReleases(flags: BenchFlags): Promise<number> {
   const rounds = Number(flags.rounds ?? (flags.quick === true ? 1 : 3))
-  const only = flags.only?.split(',')
+  const only = (flags.only ?? (flags.private ? 'change,exec,agent' : undefined))?.split(',')
   const roundTripMs = Number(flags['round-trip-ms'] ?? 0)
   const tasks = tasksOf(rounds).filter(({ name }) => only?.includes(name) ?? true)
   if (!Number.isSafeInteger(rounds) || rounds < 1 || !(roundTripMs >= 0) || tasks.length === 0) {
@@ -33,8 +36,17 @@ export async function runReleases(flags: BenchFlags): Promise<number> {
     )
     return 2
   }
-  const others = await otherPrograms(flags.dir)
-  const rows = await measure([programPath, ...others.values()], tasks, roundTripMs)
+  const own = { program: programPath, roundTripMs }
+  const others = flags.private
+    ? new Map([['an open cluster', programPath]])
+    : await otherPrograms(flags.dir)
+  const setups: readonly Setup[] = flags.private
+    ? [
+        { ...own, access: 'private' },
+        { ...own, access: 'open' },
+      ]
+    : [own, ...[...others.values()].map((program) => ({ ...own, program }))]
+  const rows = await measure(setups, tasks)
   progress('')
   const [load = 0] = loadavg()
   if (flags.json === true) {
@@ -65,18 +77,14 @@ async function otherPrograms(checkout: string | undefined): Promise<ReadonlyMap<
   return programs
 }
 
-async function measure(
-  programs: readonly string[],
-  tasks: readonly Task[],
-  roundTripMs: number,
-): Promise<Row[]> {
+async function measure(setups: readonly Setup[], tasks: readonly Task[]): Promise<Row[]> {
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-releases-'))
   const builds: Contender[] = []
   const samples = new Map<string, Cost[][]>()
   try {
-    for (const [at, program] of programs.entries()) {
-      progress(`starting cluster ${at + 1} of ${programs.length}`)
-      builds.push(await Contender.start(program, path.join(folder, String(at)), roundTripMs))
+    for (const [at, setup] of setups.entries()) {
+      progress(`starting cluster ${at + 1} of ${setups.length}`)
+      builds.push(await Contender.start(setup, path.join(folder, String(at))))
     }
     for (const [done, task] of tasks.entries()) {
       for await (const [at, [what, cost]] of takeTurns(builds.map(task.steps))) {

@@ -79,7 +79,7 @@ function changeIdsIn(printed: string): readonly string[] {
 }
 
 async function* startExec(build: Contender, rounds: number): Steps {
-  const client = clientOf(build)
+  const client = await clientOf(build)
   try {
     const people = await build.people()
     for (let change = 0; change < 20; change++) {
@@ -129,7 +129,7 @@ async function approveUnseen(
   people: readonly BenchPerson[],
 ): Promise<void> {
   const { clusterId, signers } = await build.people()
-  const client = clientOf(build)
+  const client = await clientOf(build)
   try {
     for (const changeId of changeIds) {
       const { value: change } = await client.getChange(changeId, patience)
@@ -164,7 +164,7 @@ async function* deliverToFile(build: Contender, rounds: number): Steps {
     inFolder('agent.yaml'),
     'service: agent\nfiles: [{template: template, to: made}]\n',
   )
-  const client = clientOf(build)
+  const client = await clientOf(build)
   const agent = spawn(process.execPath, [build.program, 'agent', inFolder('agent.yaml')], {
     env: { ...process.env, ...build.environment },
     stdio: 'ignore',
@@ -198,6 +198,13 @@ async function* deliverToFile(build: Contender, rounds: number): Steps {
   }
 }
 
-function clientOf({ running: { file } }: Contender): ReturnType<typeof connect> {
-  return connect({ addresses: file.nodes.map((node) => node.client), ca: file.ca })
+async function clientOf(build: Contender): Promise<ReturnType<typeof connect>> {
+  const { nodes, ca } = build.running.file
+  const { clusterId, signers } = await build.people()
+  const readAs = { clusterId, person: 'alice', signer: signers.alice }
+  return connect({
+    addresses: nodes.map((node) => node.client),
+    ca,
+    ...(build.access && { readAs }),
+  })
 }
