@@ -19,6 +19,7 @@ import { isClockSkew } from './read-token.js'
 import { Skipping, type SkippingOptions } from './skipping.js'
 import type { Snapshot, WatchEvent } from './types.js'
 import { ProvenCursor, type Cursor } from './proven-cursor.js'
+import { inflateReceipt } from './inflate.js'
 import { narrowTo } from './narrow-watch.js'
 
 const method = configMethods.watch
@@ -247,7 +248,7 @@ async function* messages(
     prefix: plan.prefix,
     ...definedFields(from),
     ...(plan.skips !== undefined && { skipRestricted: true }),
-    ...(plan.proofs !== null && { receipts: plan.proofs.level }),
+    ...(plan.proofs !== null && { receipts: plan.proofs.level, deflate: true }),
     ...(plan.proofs?.requiresLineage === true && { lineage: true }),
     ...(plan.consumer !== undefined && { consumer: plan.consumer }),
     ...definedFields(plan, ['readMode', 'within']),
@@ -267,7 +268,7 @@ async function* messages(
   try {
     for await (const bytes of withSilence(call, plan.silenceMs)) {
       if (signal.aborted) return
-      const message = method.response.decode(bytes)
+      const message = inflateReceipt(method.response.decode(bytes))
       if (message.kind === 'progress') {
         const { membersDigest, caughtUp, ...progress } = message
         plan.onMembers?.(membersDigest)

@@ -104,6 +104,8 @@ const batch = message(() => v1.WatchBatch, {
   more: flag,
   /** The receipt file (src/core/audit/receipt/), if it was requested. */
   receipt: optional(bytes),
+  /** In place of `receipt`, if the watch allows it. */
+  deflatedReceipt: optional(bytes),
   /** In place of `written`, if the reader may not see the receipt. */
   restricted: optional(
     list(
@@ -186,6 +188,7 @@ export const configMethods = {
         everyStage: optional(flag),
         skipRestricted: optional(flag),
         recheck: optional(flag),
+        deflate: optional(flag),
         /** 0 means the whole history; absent means from now on. */
         afterRevision: named('after_revision', explicit(uint64)),
       }),

@@ -3,7 +3,7 @@
 import { deflateRawSync } from 'node:zlib'
 import t, { type Test } from 'tap'
 import { packReceipts, receiptSetMax } from '../../../src/core/audit/receipt/index.js'
-import { inflateSet } from '../../../src/client/api/inflate-set.js'
+import { inflateSet } from '../../../src/client/api/inflate.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { atOnce } from '../../../src/base/steps.js'
 import { connect } from '../../../src/client/api/index.js'

@@ -8,6 +8,9 @@ import {
   type TrustOptions,
   type WatchEvent,
 } from '../../../src/client/api/index.js'
+import { inflateReceipt } from '../../../src/client/api/inflate.js'
+import { manyWatches } from '../../../src/server/api/grpc/watches.js'
+import { configMethods } from '../../../src/wire/index.js'
 import { restoreId } from '../../../src/core/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { ConfigReads, Consistency, WatchBatch } from '../../../src/server/node/ports/index.js'
@@ -200,6 +203,44 @@ await t.test('a leader that lies is passed over, and others answer', async (t) =
     t.equal(await codeOf(alone.get('/prod/a')), 'UNPROVEN', lie)
     Object.assign(liar, { read, receipt })
   }
+})
+
+await t.test('many watches get one compressed receipt, which proves the same', async (t) => {
+  const on = await setup(t)
+  const client = on.trusting(undefined, { addresses: on.addresses.slice(0, 1) })
+  const afterRevision = on.write('/prod/a', 1)
+  const watches = Array.from({ length: manyWatches }, () =>
+    client.watch({ prefix: '/prod/', afterRevision }),
+  )
+  await Promise.all(watches.map((watch) => watch.next()))
+  const { response } = configMethods.watch
+  const encoded = t.capture(response, 'encode', response.encode.bind(response))
+  on.write('/prod/a', 2)
+  let receiptBytes = 0
+  for (const watch of watches) {
+    const batch = await next(watch)
+    receiptBytes = batch.receipt?.length ?? 0
+    t.same(valuesOf(batch), [['/prod/a', 2]])
+    t.match(batch, { receipt: Uint8Array, deflatedReceipt: undefined })
+  }
+  const sent = encoded().flatMap(({ args: [message] }) =>
+    message.kind === 'batch' ? (message.receipt ?? message.deflatedReceipt ?? []) : [],
+  )
+  t.equal(new Set(sent).size, 1, 'it is compressed once')
+  t.ok((sent[0]?.length ?? Infinity) < receiptBytes / 2)
+  for (const watch of watches) await watch.return?.()
+
+  const batch = {
+    kind: 'batch',
+    revision: 1,
+    at: 1,
+    changeId: '',
+    written: [],
+    more: false,
+  } as const
+  t.throws(() => inflateReceipt({ ...batch, deflatedReceipt: Uint8Array.of(255) }), {
+    code: 'UNPROVEN',
+  })
 })
 
 await t.test('a watch leaves a node that lies, and misses nothing', async (t) => {

@@ -1,4 +1,6 @@
 /** Gives a batch its receipt. If the reader may not see that, it is told so, or its watch ends. */
+import { promisify } from 'node:util'
+import { deflateRaw } from 'node:zlib'
 import { CountersignError } from '../../../base/errors.js'
 import { isReceiptRestricted } from '../../../base/refusals/read-texts.js'
 import { shortId } from '../../../base/short-id.js'
@@ -30,4 +32,19 @@ export async function proveBatch(
     }))
     return { ...batch, written: [], restricted }
   }
+}
+
+const deflated = new WeakMap<Uint8Array, Promise<Uint8Array>>()
+
+/** Each receipt is compressed once, outside the event loop. Every watch then has a fifth of the bytes to copy and encrypt. */
+export async function withDeflatedReceipt({ receipt, ...batch }: Batch): Promise<Batch> {
+  if (receipt === undefined) return batch
+  const made = deflated.get(receipt) ?? deflate(receipt)
+  deflated.set(receipt, made)
+  return { ...batch, deflatedReceipt: await made }
+}
+
+/** The copy frees the rest of zlib's buffer. */
+async function deflate(bytes: Uint8Array): Promise<Uint8Array> {
+  return new Uint8Array(await promisify(deflateRaw)(bytes))
 }

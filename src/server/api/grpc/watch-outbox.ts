@@ -148,7 +148,7 @@ export class WatchOutbox {
   #next(waiting: QueuedMessage): void {
     const { response } = waiting
     const isReady =
-      response.kind !== 'batch' || (response.receipt ?? response.restricted) !== undefined
+      response.kind !== 'batch' || (proofOf(response) ?? response.restricted) !== undefined
     if (isReady || this.#prove === null) this.#write(waiting)
     else void this.#attachReceipt(response, this.#prove)
   }
@@ -209,15 +209,25 @@ export class WatchOutbox {
  * Encoded batches, keyed by the `written` array that all watches of a prefix share. A receipt is about 40 kB, and
  * thousands of queues may hold the same one.
  */
-const shared = new WeakMap<Batch['written'], { readonly of: Batch; readonly bytes: Buffer }>()
+const shared = new WeakMap<Batch['written'], { readonly of: Batch; readonly bytes: Buffer }[]>()
+/** Watches need a batch with and without its receipt at the same time, and that in several forms. */
+const formsMax = 4
+
+const proofOf = ({ receipt, deflatedReceipt }: Batch): Uint8Array | undefined =>
+  receipt ?? deflatedReceipt
 
 function encoded(response: WatchResponse): Buffer {
   if (response.kind !== 'batch') return encode(response)
-  const { written, more, receipt } = response
-  const known = shared.get(written)
-  if (known?.of.more === more && known.of.receipt === receipt) return known.bytes
+  const forms = shared.get(response.written) ?? []
+  const known = forms.find(
+    ({ of }) =>
+      of.revision === response.revision &&
+      of.more === response.more &&
+      proofOf(of) === proofOf(response),
+  )
+  if (known !== undefined) return known.bytes
   const bytes = encode(response)
-  shared.set(written, { of: response, bytes })
+  shared.set(response.written, [{ of: response, bytes }, ...forms].slice(0, formsMax))
   return bytes
 }
 

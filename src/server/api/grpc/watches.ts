@@ -9,7 +9,7 @@ import { digestOfMembers } from '../../../wire/index.js'
 import type { ReaderPort } from '../access/index.js'
 import { failStream, type Logger } from './handlers.js'
 import type { ApiLimits } from './limits.js'
-import { proveBatch } from './prove-batch.js'
+import { proveBatch, withDeflatedReceipt } from './prove-batch.js'
 import {
   WatchOutbox,
   WatchReceipts,
@@ -27,6 +27,7 @@ export type Members = () => Parameters<typeof digestOfMembers>[0]
 export interface StreamRequest extends WatchRequest {
   readonly skipRestricted?: boolean
   readonly recheck?: boolean
+  readonly deflate?: boolean
 }
 
 export interface WatchObserver {
@@ -40,6 +41,9 @@ interface Receipts {
   readonly lineage: boolean
   readonly observer: WatchObserver
 }
+
+/** For fewer watches, compressing a receipt takes longer than sending it. */
+export const manyWatches = 16
 
 export class Watches {
   readonly #isReady: () => boolean
@@ -113,8 +117,10 @@ export class Watches {
           const receiptOf = () =>
             this.#receiptsOf(node).of(batch, level, () => !stream.isOver, lineage)
           const proven = await proveBatch(batch, receiptOf, request.skipRestricted === true)
-          if (proven !== null) observer.sent(proven)
-          return proven
+          if (proven === null) return null
+          observer.sent(proven)
+          const isWorthIt = request.deflate === true && this.#open.size >= manyWatches
+          return isWorthIt ? withDeflatedReceipt(proven) : proven
         }),
       closed: (why) => {
         receipts?.observer.ended(stream.failure)
