@@ -23,6 +23,11 @@ const settings = {
   'serving reader': ofServingReader,
   // The optimising compiler takes 5 to 10 MiB for good, and a start is over before it pays.
   reader: [...ofServingReader, { ours: '--no-turbofan', usual: '--turbofan' }],
+  // V8 then begins the collections that shrink its heap within 8 seconds, which otherwise takes 100 or more.
+  // The option also sets the size of the young generation for threads that start later.
+  'at rest': [
+    { ours: '--optimize-for-size', usual: '--no-optimize-for-size --max-semi-space-size=0' },
+  ],
 }
 
 /** The V8 version of Node 26. Later versions keep their defaults, because V8 warns on stderr about unknown options. */

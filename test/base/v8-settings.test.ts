@@ -25,7 +25,7 @@ async function said(kind: string, ...options: readonly string[]): Promise<string
 }
 
 await t.test('V8 knows the settings of each program, and they can be taken back', async (t) => {
-  for (const kind of ['node', 'reader']) t.equal(await said(kind), 'changed restored\n')
+  for (const kind of ['node', 'reader', 'at rest']) t.equal(await said(kind), 'changed restored\n')
 })
 
 await t.test('what the operator has set stays', async (t) => {

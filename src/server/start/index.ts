@@ -3,6 +3,7 @@ import { loadNodeConfig } from '../node/config/index.js'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { InvariantViolation } from '../../base/invariant.js'
+import { shrinkHeapAtRest } from '../../base/shrink-heap.js'
 import { applyV8Settings } from '../../base/v8-settings.js'
 import { workDone } from '../../base/work-done.js'
 import { createLogger } from './log-output.js'
@@ -57,10 +58,12 @@ async function run(configFile: string, isBrief: boolean): Promise<void> {
     log.info({ client: node.clientAddress, status: node.statusUrl }, 'serving')
     workDone('start of a node')
     const restoreV8Settings = applyV8Settings('node')
+    const stopShrinking = shrinkHeapAtRest()
     const stopping = new AbortController()
     void notifyParentWhenReady(() => node.isReady(), stopping.signal)
     const signal = await stopSignal
     stopping.abort()
+    stopShrinking()
     log.info({ signal }, 'stopping')
     await node.stop()
     restoreV8Settings()
