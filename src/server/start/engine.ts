@@ -7,6 +7,7 @@ import {
   ClusterNode,
   Diverged,
   HistoryOverwritten,
+  inRounds,
   readServiceKey,
   recoverNode,
   Replaced,
@@ -46,6 +47,9 @@ import {
 import { identityOf, peersOf, type NodeParts } from './parts.js'
 import type { StopOrder } from './stop-order.js'
 
+/** A node that does not lead ends its analysis threads after one or two such periods without work. */
+const idleThreadsMs = 10_000
+
 export interface Engine {
   readonly node: ClusterNode
   readonly machine: Machine
@@ -79,7 +83,6 @@ export async function startEngine(
   }
   const tracing = await startTracingOf(parts, version, stopOrder)
   const analysis = new AnalysisThread(version)
-  stopOrder.set('analysis', () => analysis.close())
   const ownClock = await startOwnClock(await clockMemoryIn(config.dataDirectory), log)
   stopOrder.set('ownClock', ownClock)
   const { clock } = ownClock
@@ -133,6 +136,11 @@ export async function startEngine(
     },
   })
   stopOrder.set('node', node)
+  // The leader keeps its threads, because an author waits for the preview that they make.
+  const endRounds = inRounds(clock, idleThreadsMs, () => {
+    if (node.leadership().role !== 'leader') analysis.endIfIdle()
+  })
+  stopOrder.set('analysis', endRounds, () => analysis.close())
   // From here on, the node closes the stores.
   stopOrder.release('stores')
   await keepFeatureLevel(parts, node, machine)

@@ -38,6 +38,8 @@ export class AnalysisThread {
   #thread: Worker | undefined
   #sender = new SubjectSender()
   #last: Promise<unknown> = Promise.resolve()
+  #pending = 0
+  #hasWorked = false
 
   constructor(version: string) {
     this.#version = version
@@ -61,12 +63,25 @@ export class AnalysisThread {
   }
 
   #inOrder<Result>(ask: () => Promise<Reply<Result>>): Promise<Result> {
+    this.#pending += 1
     const result = this.#last.then(ask).then((answer) => {
       if ('result' in answer) return answer.result
       throw new CountersignError('INTERNAL', `A change could not be analysed: ${answer.failure}`)
     })
-    this.#last = result.catch(() => undefined)
+    const ended = (): void => {
+      this.#pending -= 1
+      this.#hasWorked = true
+    }
+    this.#last = result.then(ended, ended)
     return result
+  }
+
+  /** Ends the threads if they have had no work since the previous call. The next job starts them again. */
+  endIfIdle(): void {
+    const isIdle = this.#pending === 0 && !this.#hasWorked
+    this.#hasWorked = false
+    // A job that arrives meanwhile does not wait, because the threads are given up before they are ended.
+    if (isIdle) void this.close()
   }
 
   async close(): Promise<void> {
@@ -76,6 +91,8 @@ export class AnalysisThread {
   async #end(): Promise<void> {
     const thread = this.#thread
     this.#thread = undefined
+    // The sender holds the values that the thread knew.
+    this.#sender = new SubjectSender()
     await thread?.terminate()
   }
 
