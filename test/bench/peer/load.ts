@@ -3,6 +3,7 @@ import { median } from '../cost.js'
 import type { Call, Lane, System } from './system.js'
 
 export interface Rate {
+  readonly calls: number
   readonly perSecond: number
   readonly p50Ms: number
 }
@@ -31,7 +32,8 @@ export async function rateOf(lanes: readonly Lane[], secondsMax = Infinity): Pro
     }),
   )
   const seconds = (performance.now() - begin) / 1000
-  return { perSecond: latencies.length / seconds, p50Ms: median(latencies) }
+  const calls = latencies.length
+  return { calls, perSecond: calls / seconds, p50Ms: median(latencies) }
 }
 
 /**

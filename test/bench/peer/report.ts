@@ -14,6 +14,7 @@ const full = {
   restarts: 3,
   entries: 100_000,
   fillSecondsMax: 900,
+  restSeconds: 150,
 }
 const quick = {
   rounds: 1,
@@ -23,6 +24,7 @@ const quick = {
   restarts: 1,
   entries: 5_000,
   fillSecondsMax: 120,
+  restSeconds: 30,
 }
 
 /** Resolves to the exit status: 2 for a usage error, 1 if a measurement failed. */
@@ -98,7 +100,7 @@ function print(
 function lineOf(figure: Figure, peer: PeerName): string {
   const { name, unit, sense, countersign } = figure
   const ratios = ratiosOf(figure, peer)
-  const digits = sense === 'rate' ? 0 : 1
+  const digits = sense === 'rate' ? 0 : unit === 'ms' ? 2 : 1
   const show = (values: readonly number[]) =>
     median(values.filter(Number.isFinite)).toLocaleString('en-US', {
       maximumFractionDigits: digits,

@@ -1,9 +1,11 @@
 /** Measures one system for one round. If a part fails, its figure is left out. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { anonymousMiB, median, residentMiB } from '../cost.js'
 import { diskMiB } from '../disk-use.js'
 import { clientCounts, figureKinds, losses, type FigureKind } from './figures.js'
 import { fill, lanesOf, rateOf } from './load.js'
 import { failoverMs, restartAllMs, restartFollowerMs } from './outages.js'
+import { busiestCpuMs } from './write-cost.js'
 import type { Call, Lane, System } from './system.js'
 
 export interface RoundOptions {
@@ -14,6 +16,8 @@ export interface RoundOptions {
   /** Entries that are written before memory, disk, failovers and restarts are measured. */
   readonly entries: number
   readonly fillSecondsMax: number
+  /** The pause before memory is measured at rest. Go collects by itself after two minutes, and V8 after 100 seconds. */
+  readonly restSeconds: number
   readonly failovers: number
   readonly restarts: number
 }
@@ -65,6 +69,12 @@ export async function measureRound(
     report.note(figureKinds.writeLatency(clients), latency)
     if (perSecond > best) best = perSecond
   }
+  await point(figureKinds.writeCpu, () => {
+    // Every system does the same number of writes, so that each has its share of snapshots and compactions.
+    const pids = system.members().map(({ pid }) => pid)
+    const lanes = system.commands(20_000 * scale, 64)
+    return busiestCpuMs(pids, async () => (await rateOf(lanes)).calls)
+  })
   await point(figureKinds.stream, async () => {
     const stream = system.streamed(20_000 * scale, 256)
     if (stream === null) return best
@@ -100,12 +110,12 @@ export async function measureRound(
   await point(figureKinds.memory, () =>
     Promise.resolve(median(members.map(({ pid }) => residentMiB(pid)))),
   )
-  await point(figureKinds.anonymousMemory, () =>
-    Promise.resolve(median(members.map(({ pid }) => anonymousMiB(pid)))),
-  )
+  const anonymous = (): number => median(members.map(({ pid }) => anonymousMiB(pid)))
+  await point(figureKinds.anonymousMemory, () => Promise.resolve(anonymous()))
   await point(figureKinds.disk, async () =>
     median(await Promise.all(members.map(({ directory }) => diskMiB(directory)))),
   )
+  await point(figureKinds.restingMemory, () => delay(options.restSeconds * 1000).then(anonymous))
   const repeated = async (times: number, once: () => Promise<number>): Promise<number> => {
     const all: number[] = []
     for (let n = 0; n < times; n += 1) all.push(await once())

@@ -26,6 +26,7 @@ const full = {
   pointSecondsMax: 3,
   entries: 20_000,
   fillSecondsMax: 240,
+  restSeconds: 150,
   history: 50_000,
 }
 const quick: typeof full = {
@@ -41,6 +42,7 @@ const quick: typeof full = {
   pointSecondsMax: 2,
   entries: 5000,
   fillSecondsMax: 60,
+  restSeconds: 30,
   history: 20_000,
 }
 /** The log length that is the reference for the cost of a longer log. */
@@ -158,6 +160,7 @@ async function measureBesidePeers(
     changes: ownBeside('changes', figureKinds.writes(64)),
     command: of(figureKinds.writeLatency(1)),
     commands: of(figureKinds.writes(64)),
+    commandCpu: of(figureKinds.writeCpu),
     reads16: of(figureKinds.reads(16)),
     reads64: of(figureKinds.reads(64)),
     reads256: of(figureKinds.reads(256)),
@@ -168,6 +171,7 @@ async function measureBesidePeers(
     restartAll: of(figureKinds.restartAll),
     memory: of(figureKinds.memory),
     anonymousMemory: of(figureKinds.anonymousMemory),
+    restingMemory: of(figureKinds.restingMemory),
     killed: ownBeside('killed', figureKinds.failover('killed')),
     frozen: ownBeside('frozen', figureKinds.failover('frozen')),
   }
