@@ -16,7 +16,8 @@ export interface MemberBuild {
 interface LevelCheck {
   readonly state: State
   readonly reader: ChangeReader
-  readonly builds: readonly MemberBuild[]
+  /** Read at most once, and only if a level is at stake. */
+  readonly builds: Iterable<MemberBuild>
   /** Returns the feature level that applying this message now would result in. */
   readonly levelAfter: () => number
 }
@@ -33,7 +34,7 @@ export function checkBuilds(message: Message | 'tick', check: LevelCheck): Refus
   const level = levelAimedAt(message, check)
   const inForce = check.state.governance.featureLevel
   if (level <= inForce) return null
-  const behind = check.builds.filter((build) => level > (build.featureLevelMax ?? inForce))
+  const behind = [...check.builds].filter((build) => level > (build.featureLevelMax ?? inForce))
   if (behind.length === 0 && level <= featureLevelMax) return null
   return refusal('LEVEL_UNSUPPORTED', unsupportedLevelText(level, behind, message !== 'tick'), {
     level,

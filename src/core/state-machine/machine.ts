@@ -5,7 +5,7 @@
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { features, hasFeature } from '../approval/bodies/features.js'
-import type { Hex32, Ms, Revision } from '../approval/types.js'
+import type { Hex32, Ms, ProposeBody, Revision } from '../approval/types.js'
 import type { LeafDraft } from '../audit/leaf.js'
 import { invariant } from '../../base/invariant.js'
 import { unpaced } from '../../base/pacing.js'
@@ -114,7 +114,7 @@ export class StateMachine {
    * The leader's check before it appends a command. It has no effect. `builds` covers every member of the Raft
    * configuration, including the leader.
    */
-  check(command: Command, verify: Verify, builds: readonly MemberBuild[] = []): Check {
+  check(command: Command, verify: Verify, builds: Iterable<MemberBuild> = []): Check {
     switch (command.kind) {
       case 'undecodable':
         return { kind: 'noise', refusal: undecodable(command.reason) }
@@ -166,6 +166,15 @@ export class StateMachine {
     if (command.kind !== 'submit') return false
     const read = this.parseCache.take(command, this.state.governance.featureLevel)
     return read.kind === 'ok' && mayChangeNodes(read.parsed.message)
+  }
+
+  /** Returns the body if the command is a well-formed proposal. After {@link check}, it is not decoded again. */
+  proposalIn(command: Command): ProposeBody | null {
+    if (command.kind !== 'submit') return null
+    const read = this.parseCache.take(command, this.state.governance.featureLevel)
+    if (read.kind === 'refused') return null
+    const { message } = read.parsed
+    return message.word === 'propose' ? message.body : null
   }
 
   /** Returns the refusal that the command would get as the next entry. It has no effect. */
@@ -272,7 +281,7 @@ export class StateMachine {
     message: Message | 'tick',
     command: Command,
     verify: Verify,
-    builds: readonly MemberBuild[],
+    builds: Iterable<MemberBuild>,
   ): Check {
     const { state, reader } = this
     const levelAfter = (): number =>

@@ -21,8 +21,11 @@ export type BatchOperation =
  */
 export const fewMappedTables = { maxOpenFiles: 74, maxFileSize: 1024 * 1024 } as const
 
-/** Reads bypass LevelDB's cache, because the state machine has its own. */
-export const uncached: object = { fillCache: false }
+/**
+ * Reads bypass LevelDB's cache, because the state machine has its own. Without the encodings, `level` would copy these
+ * options for each read.
+ */
+export const uncached: object = { fillCache: false, keyEncoding: 'buffer', valueEncoding: 'buffer' }
 
 export interface Disk {
   readonly files: Files

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import t from 'tap'
 import { featureLevelMax } from '../../../src/core/approval/index.js'
 import { createMachine } from '../../../src/domain/queries/machine.js'
@@ -504,6 +505,8 @@ await t.test('the feature level', async (t) => {
       'append',
       'nothing else waits for builds',
     )
+    const unread = { [Symbol.iterator]: (): never => assert.fail('The builds were read.') }
+    t.equal(harness.machine.check(other, verifyStrict, unread).kind, 'append')
   })
   await t.test('is asked about again before each approval of it', async (t) => {
     const harness = new StateMachineHarness()
@@ -577,4 +580,15 @@ await t.test('entries come in order, each once', async (t) => {
   const harness = new StateMachineHarness()
   t.throws(() => harness.machine.skip(5, 1), /out of order/)
   t.throws(() => createMachine(harness.genesis, harness.clusterId).skip(2, 1), /out of order/)
+})
+
+await t.test('the body of a checked proposal is not decoded again', (t) => {
+  const harness = new StateMachineHarness()
+  const { machine } = harness
+  const command = harness.proposeCommand({ by: 'alice', set: { '/prod/x': 1 } })
+  machine.check(command, verifyStrict)
+  t.match(machine.proposalIn(command), { ops: [{ path: '/prod/x', value: 1 }] })
+  t.equal(machine.proposalIn(command), machine.proposalIn(command))
+  t.equal(machine.proposalIn(harness.tickCommand()), null)
+  t.end()
 })

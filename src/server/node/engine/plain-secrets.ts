@@ -1,11 +1,5 @@
 /** The leader's check of the rule field `secrets`. It runs before the log, which keeps refused proposals too. */
-import {
-  asDocument,
-  decodeBody,
-  featureLevelMax,
-  type NamedPolicy,
-  type ProposeBody,
-} from '../../../core/approval/index.js'
+import { asDocument, type NamedPolicy, type ProposeBody } from '../../../core/approval/index.js'
 import type { Refusal } from '../../../base/errors.js'
 import { atOnce, type Steps } from '../../../base/steps.js'
 import {
@@ -14,7 +8,7 @@ import {
   plainWritesOf,
   type PlainWrite,
 } from '../../../domain/risk/index.js'
-import { payloadWord, type Verify } from '../../../core/signing/index.js'
+import type { Verify } from '../../../core/signing/index.js'
 import type { Machine } from '../../../domain/queries/index.js'
 import { decodePart, type Command } from '../../../core/state-machine/index.js'
 
@@ -26,12 +20,13 @@ export interface Suspects {
   readonly writes: readonly PlainWrite[]
 }
 
-/** This is the slow part of the check, and needs no state. Returns null unless the command is a proposal. */
-export function* findSuspects(command: Command): Steps<Suspects | null> {
-  if (command.kind !== 'submit' || payloadWord(command.envelope.type) !== 'propose') return null
-  const decoded = decodeBody(command.envelope, featureLevelMax)
-  if (decoded.kind === 'refused' || decoded.signed.word !== 'propose') return null
-  const { body } = decoded.signed
+/** This is the slow part of the check, and reads no values of the state. Returns null unless the command is a proposal. */
+export function* findSuspects(
+  machine: Pick<Machine, 'proposalIn'>,
+  command: Command,
+): Steps<Suspects | null> {
+  const body = machine.proposalIn(command)
+  if (command.kind !== 'submit' || body === null) return null
   const writes: PlainWrite[] = []
   for (const write of plainWritesOf(body, command.detached, (part) => decodePart(part).decoded)) {
     yield 0
@@ -44,7 +39,7 @@ export function refusalOfSecrets(
   machine: Machine,
   command: Command,
   verify: Verify,
-  suspects: Suspects | null = atOnce(findSuspects(command)),
+  suspects: Suspects | null = atOnce(findSuspects(machine, command)),
 ): Refusal | null {
   if (suspects === null) return null
   const { body, writes } = suspects

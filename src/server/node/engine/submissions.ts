@@ -303,7 +303,7 @@ export class Submissions {
     if (found.kind !== 'append' || !this.#parts.leadership.leads) return undefined
     // This fills the caches for the entry itself.
     if (hasLargeBody(command)) await timeSlices.run(paced(() => machine.dryRun(command, verify)))
-    const suspects = await timeSlices.run(findSuspects(command))
+    const suspects = await timeSlices.run(findSuspects(machine, command))
     await timeSlices.next()
     return suspects
   }
@@ -338,14 +338,17 @@ export class Submissions {
     return { kind: 'refused', refusal, index: 0, repeated: false }
   }
 
-  /** Returns the highest feature level of each member, including learners and members being removed. */
-  #builds(): readonly MemberBuild[] {
+  /**
+   * Yields the highest feature level of each member, including learners and members being removed. It is lazy, because
+   * hardly any command depends on them.
+   */
+  *#builds(): Iterable<MemberBuild> {
     const { identity, peers, raft } = this.#parts.options
     // A link keeps the last Hello of its peer.
     const levels = new Map(
       peers.links().map(({ id, hello }) => [id, hello?.featureLevelMax ?? null]),
     )
-    return membersOf(raft.status().configuration).map((id) => ({
+    yield* membersOf(raft.status().configuration).map((id) => ({
       id,
       featureLevelMax: id === identity.nodeId ? featureLevelMax : (levels.get(id) ?? null),
     }))

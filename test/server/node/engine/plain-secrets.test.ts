@@ -99,7 +99,10 @@ await t.test('large values are searched one by one, while the node does other wo
     base: ops.map((op) => ({ path: op.path, modRevision: 0 })),
   })
   const large = command(sign(composed, signer))
-  t.equal([...findSuspects(large)].length, ops.length)
+  t.same(
+    [...cluster.machines.values()].map((machine) => [...findSuspects(machine, large)].length),
+    [ops.length],
+  )
   const order: string[] = []
   setImmediate(() => order.push('other work'))
   t.match(await leader.submit(large), refused)
