@@ -25,7 +25,8 @@ export interface HeapPorts {
 }
 
 const mebibyte = 1024 * 1024
-const lookEveryMs = 5000
+/** Work that comes in bursts should not have to grow the heap again each time. */
+const lookEveryMs = 15_000
 /** A process is at rest if it works for less than a tenth of the time. */
 const restingBusyMs = lookEveryMs / 10
 /** A smaller growth is not worth three collections. */

@@ -14,15 +14,17 @@ const program = `
   import { cachedDataVersionTag as tag, getHeapStatistics } from 'node:v8'
   import { shrinkHeapAtRest } from ${JSON.stringify(module)}
   const taken = () => getHeapStatistics().total_physical_size
+  const text = JSON.stringify(Array(2000).fill([0]))
   const usual = tag()
   const stop = shrinkHeapAtRest()
   globalThis.held = Array.from({ length: 2_000_000 }, (_, at) => ({ at }))
   const loaded = taken()
   const timer = setInterval(() => {
-    globalThis.held = Array.from({ length: 2000 }, (_, at) => [at])
+    JSON.parse(text)
+    const isAsked = tag() !== usual
+    if (isAsked) globalThis.held = null
     if (taken() > loaded / 3) return
     clearInterval(timer)
-    const isAsked = tag() !== usual
     stop()
     console.log(isAsked ? 'shrunk when asked' : 'shrunk by itself', tag() === usual ? 'restored' : 'lost')
   }, 20)`

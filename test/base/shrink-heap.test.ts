@@ -35,7 +35,7 @@ function restingAfterLoad(): Process {
   const node = new Process()
   Object.assign(node, { takenMiB: 120, oldMiB: 70 })
   node.pass(60, 0.5)
-  node.pass(5)
+  node.pass(15)
   return node
 }
 
@@ -66,7 +66,7 @@ await t.test('a heap that is all in use is tried once, and again after a later l
   node.pass(600)
   t.match(node, { prefersSmall: false, preferences: 1 })
   node.takenMiB = 60
-  node.pass(5)
+  node.pass(15)
   node.takenMiB = 100
   node.pass(600)
   t.equal(node.preferences, 2, 'growth counts from the smallest size')
@@ -83,7 +83,7 @@ await t.test('a load that returns ends the shrinking at once, until the next res
   t.notOk(node.prefersSmall)
   node.pass(60, 0.9)
   t.equal(node.preferences, 1)
-  node.pass(10)
+  node.pass(20)
   t.match(node, { prefersSmall: true, preferences: 2 })
   t.end()
 })

@@ -24,7 +24,7 @@ const quick = {
   restarts: 1,
   entries: 5_000,
   fillSecondsMax: 120,
-  restSeconds: 30,
+  restSeconds: 60,
 }
 
 /** Resolves to the exit status: 2 for a usage error, 1 if a measurement failed. */

@@ -42,7 +42,7 @@ const quick: typeof full = {
   pointSecondsMax: 2,
   entries: 5000,
   fillSecondsMax: 60,
-  restSeconds: 30,
+  restSeconds: 60,
   history: 20_000,
 }
 /** The log length that is the reference for the cost of a longer log. */
