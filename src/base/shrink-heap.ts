@@ -25,12 +25,16 @@ export interface HeapPorts {
 }
 
 const mebibyte = 1024 * 1024
-/** Work that comes in bursts should not have to grow the heap again each time. */
 const lookEveryMs = 15_000
 /** A process is at rest if it works for less than a tenth of the time. */
 const restingBusyMs = lookEveryMs / 10
 /** A smaller growth is not worth three collections. */
-const grownBytesMin = 8 * mebibyte
+const worthwhileBytes = 16 * mebibyte
+/**
+ * The collections discard optimised code, which costs the next load about a second of processor time. Work that comes in
+ * bursts must not pay that each time.
+ */
+const apartMs = 10 * 60_000
 /** V8 looks every 8 seconds, and then collects up to three times. */
 const shrinkingMs = 15_000
 /**
@@ -70,30 +74,35 @@ export function shrinkHeapAtRest(ports: HeapPorts = ofThisProcess): () => void {
   }
 
   function awaitRest(): void {
-    stop()
     const busyBeforeMs = ports.busyMs()
     cancel = ports.after(lookEveryMs, () => {
-      const { takenBytes, oldBytes } = ports.sizes()
-      restingBytes = Math.min(restingBytes, takenBytes)
+      const sizes = ports.sizes()
+      restingBytes = Math.min(restingBytes, sizes.takenBytes)
       const isResting = ports.busyMs() - busyBeforeMs < restingBusyMs
-      if (isResting && takenBytes - restingBytes >= grownBytesMin) {
-        endPreference = ports.preferSmall()
-        guard(shrinkingMs, oldBytes)
-      } else awaitRest()
+      if (isResting && sizes.takenBytes - restingBytes >= worthwhileBytes) shrink(sizes)
+      else awaitRest()
     })
   }
 
-  function guard(leftMs: number, leastOldBytes: number): void {
-    cancel = ports.after(guardEveryMs, () => {
+  function shrink(before: HeapSizes): void {
+    endPreference = ports.preferSmall()
+    let leastOldBytes = before.oldBytes
+    let leftMs = shrinkingMs
+    cancel = ports.after(guardEveryMs, function guard() {
       const { takenBytes, oldBytes } = ports.sizes()
-      if (oldBytes - leastOldBytes > refilledBytesMax) awaitRest()
-      else if (leftMs > guardEveryMs)
-        guard(leftMs - guardEveryMs, Math.min(leastOldBytes, oldBytes))
-      else {
-        // What is left is in use, so only further growth is a reason to try again.
-        restingBytes = takenBytes
-        awaitRest()
+      leastOldBytes = Math.min(leastOldBytes, oldBytes)
+      leftMs -= guardEveryMs
+      const isLoaded = oldBytes - leastOldBytes > refilledBytesMax
+      if (!isLoaded && leftMs > 0) {
+        cancel = ports.after(guardEveryMs, guard)
+        return
       }
+      stop()
+      // What is left is in use, so only further growth is a reason to try again.
+      if (!isLoaded) restingBytes = takenBytes
+      const hasCollected = leastOldBytes < before.oldBytes
+      if (hasCollected) cancel = ports.after(apartMs, awaitRest)
+      else awaitRest()
     })
   }
 

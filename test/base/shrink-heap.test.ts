@@ -41,7 +41,7 @@ function restingAfterLoad(): Process {
 
 await t.test('a heap is left alone while it has hardly grown, or the load goes on', (t) => {
   const node = new Process()
-  node.takenMiB += 7
+  node.takenMiB += 15
   node.pass(600)
   node.takenMiB += 70
   node.pass(600, 0.11)
@@ -49,14 +49,16 @@ await t.test('a heap is left alone while it has hardly grown, or the load goes o
   t.end()
 })
 
-await t.test('a heap is shrunk after each load', (t) => {
+await t.test('a heap is shrunk after a load, but not again within ten minutes', (t) => {
   const node = restingAfterLoad()
   t.ok(node.prefersSmall)
   Object.assign(node, { takenMiB: 55, oldMiB: 35 })
+  node.pass(15)
+  t.notOk(node.prefersSmall)
+  node.takenMiB = 120
   node.pass(600)
-  t.match(node, { prefersSmall: false, preferences: 1 })
-  node.takenMiB = 70
-  node.pass(600)
+  t.equal(node.preferences, 1)
+  node.pass(60)
   t.match(node, { prefersSmall: false, preferences: 2 })
   t.end()
 })
@@ -73,7 +75,7 @@ await t.test('a heap that is all in use is tried once, and again after a later l
   t.end()
 })
 
-await t.test('a load that returns ends the shrinking at once, until the next rest', (t) => {
+await t.test('a load that returns ends the shrinking at once', (t) => {
   const node = restingAfterLoad()
   node.oldMiB = 35
   node.pass(1, 0.9)
@@ -81,8 +83,16 @@ await t.test('a load that returns ends the shrinking at once, until the next res
   node.oldMiB = 40
   node.pass(0.1, 0.9)
   t.notOk(node.prefersSmall)
+  node.pass(60)
+  t.equal(node.preferences, 1, 'it had collected')
+  t.end()
+})
+
+await t.test('a load that returns before the collection only delays it', (t) => {
+  const node = restingAfterLoad()
+  node.oldMiB += 5
   node.pass(60, 0.9)
-  t.equal(node.preferences, 1)
+  t.match(node, { prefersSmall: false, preferences: 1 })
   node.pass(20)
   t.match(node, { prefersSmall: true, preferences: 2 })
   t.end()
