@@ -20,6 +20,8 @@ RUN sh cluster/portable/assemble.sh /countersign && cp /usr/local/LICENSE /count
 
 FROM node:24-bookworm-slim
 ENV NODE_ENV=production
+# glibc would keep freed memory in an arena for each thread. The pods of the Helm chart get this from here too.
+ENV MALLOC_ARENA_MAX=2
 WORKDIR /app
 COPY --from=build /app/package.json ./
 # The program is bundled, so the image needs no node_modules.

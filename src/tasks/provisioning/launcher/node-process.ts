@@ -44,6 +44,9 @@ const pollMs = 25
 /** A starting node reports its readiness over IPC. It is still polled slowly, because an older build does not. */
 const startingPollMs = 250
 
+/** glibc keeps freed memory in an arena for each thread. It reads this only at the start, so a node cannot set it itself. */
+const fewArenas = { MALLOC_ARENA_MAX: '2' }
+
 const running = new Set<ChildProcess>()
 
 // Leave no orphaned nodes when this process exits.
@@ -105,7 +108,7 @@ export class NodeProcess {
         output === 'a closed pipe'
           ? ['ignore', 'pipe', 'pipe', 'ipc']
           : ['ignore', log, log, 'ipc'],
-      env: { ...process.env, ...this.#options.environment, ...environment },
+      env: { ...fewArenas, ...process.env, ...this.#options.environment, ...environment },
     })
     closeSync(log)
     for (const reader of [child.stdout, child.stderr]) reader?.destroy()
