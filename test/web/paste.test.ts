@@ -237,3 +237,21 @@ await t.test('a rotation has no rollback, unless the old secret stays valid', as
   const link = page.getByRole('link', { name: 'Create a switch …' })
   t.equal(await link.getAttribute('href'), `#/switch?path=${encodeURIComponent(`${folder}PORT`)}`)
 })
+
+await t.test('a rotation keeps a list that is sealed whole', async (t) => {
+  const at = `${folder}USERS`
+  const listFile = path.join(stage.directory, 'users.json')
+  await writeFile(listFile, '[{"user": "ops", "word": "one"}]')
+  await stage.carry('A list', { [at]: [] })
+  const options = ['--seal', `${at}=${listFile}`, '--title', 'Seal it', '--as', 'alice']
+  const sealed = await stage.countersign('propose', ...options)
+  await approve(/"changeId":"(\w+)"/.exec(JSON.stringify(sealed))?.[1] ?? '')
+  await page.goto(new URL(`/#/propose?path=${at}`, page.url()).href)
+  await page.getByLabel('New secret').fill('[{"user": "ops", "word": "two"},]')
+  await page.getByLabel('Only until I revoke it').check()
+  await click('Preview')
+  await page.getByText('the new secret is not that in JSON').waitFor()
+  await page.getByLabel('New secret').fill('[{"user": "ops", "word": "two"}]')
+  await approve(await propose(page))
+  t.same(await secretAt(at), [{ user: 'ops', word: 'two' }])
+})

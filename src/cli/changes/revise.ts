@@ -33,7 +33,7 @@ export function define(command: Command, open: OpenSession): void {
       const { clusterId, person } = author
       const client = await session.client()
       const changeId = await findChangeId(client, text)
-      const given = await readRequest(options, session)
+      const given = await readRequest({ ...options, like: changeId }, session)
 
       async function compose(requested: ChangeRequest): Promise<ComposedChange> {
         const found = await readChange(session, client, changeId, {

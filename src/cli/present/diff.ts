@@ -19,6 +19,7 @@ import {
   isShownAsDiff,
   planDiff,
   releaseContext,
+  retypedText,
   sentencesOf,
   shownRelease,
   splitIntoFiles,
@@ -183,11 +184,13 @@ function itemLines(item: ShownDiff, style: Style, notes: FileNotes): string[] {
   }
   if (isSameWritten(before, after)) return [`= ${path}${revision}  unchanged`]
   const head = style.yellow(`~ ${path}`) + revision
+  const retyped = retypedText(before, after)
+  const warning = retyped === undefined ? [] : [`  ${style.yellow('warning')}: ${retyped}`]
   if (after.kind === 'sealed' && contentLine(before) === contentLine(after)) {
     const line = exactLine(after).replace(/ (#\w+)$/, ', replaced $1')
-    return [head, ...marked([line], '~', style.yellow)]
+    return [head, ...marked([line], '~', style.yellow), ...warning]
   }
-  return differenceLines(head, compareContents(before, after), style, findings)
+  return [...differenceLines(head, compareContents(before, after), style, findings), ...warning]
 }
 
 function unverifiedLines({ path, after }: ShownDiff, why: string, style: Style): string[] {

@@ -1,32 +1,58 @@
 import { isBinary } from '../../core/approval/index.js'
 import { readBounded } from '../../base/read-bounded.js'
 import { decodeText, withoutLastBreak } from '../../base/text.js'
-import { readRecipients } from '../../client/changes/index.js'
-import { sealValue, type ProposedOp } from '../../client/api/index.js'
+import { findChangeId, findPromotable, readRecipients } from '../../client/changes/index.js'
+import {
+  openRevision,
+  readCurrent,
+  sealJson,
+  sealValue,
+  type ProposedOp,
+} from '../../client/api/index.js'
+import type { Json } from '../../core/signing/index.js'
+import { writtenAt, type WrittenContent } from '../../domain/wording/review/index.js'
 import { readBytes } from '../../domain/formats/index.js'
 import { badInput, cancelled, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { secretBytesMax } from '../../tasks/file-sync/index.js'
+import {
+  readSecretAs,
+  secretBytesMax,
+  secretTypeOf,
+  type SecretType,
+} from '../../tasks/file-sync/index.js'
 
 export interface SealOptions {
   readonly seal?: readonly string[]
   readonly for?: readonly string[]
+  /** The change that is copied or revised. */
+  readonly like?: string
+  readonly promote?: readonly string[]
 }
 
 export async function sealOps(
-  { seal = [], for: names = [] }: SealOptions,
+  options: SealOptions,
   session: Session,
 ): Promise<readonly ProposedOp[]> {
+  const { seal = [], for: names = [] } = options
   if (seal.length === 0) return []
   const next = 'Write --seal <path> --for <service>.'
   const ops: ProposedOp[] = []
   const places = parseSealPlaces(seal)
   const recipients = await readRecipients(session, session.output.warn)
+  const replaced = await readReplaced(
+    session,
+    places.map(({ path }) => path),
+    options,
+  )
   for (const { path, from } of places) {
     const targets = await (names.length > 0 ? recipients.named(names) : recipients.at(path))
     if (targets.length === 0) throw usage(`No service was invited to read ${path}.`, next)
-    const secret = await readSecret(session, path, from)
+    const secret = await readSecret(session, path, from, secretTypeOf(replaced.get(path)))
+    if (!(secret instanceof Uint8Array)) {
+      ops.push({ action: 'put', path, sealed: await sealJson(path, secret, targets) })
+      continue
+    }
     if (isBinary(secret)) {
       session.output.warn(
         `the secret for ${escapeLine(path)} is binary. The file agent can write it as a file of its own. For a variable or a template, seal it as base64.`,
@@ -35,6 +61,28 @@ export async function sealOps(
     ops.push({ action: 'put', path, sealed: await sealValue(path, secret, targets) })
   }
   return ops
+}
+
+/** Returns the value for which each secret stands: that of the earlier change, of the path, or of the promotion's source. */
+async function readReplaced(
+  session: Session,
+  paths: readonly string[],
+  { like, promote = [] }: SealOptions,
+): Promise<ReadonlyMap<string, WrittenContent | undefined>> {
+  const [client, { clusterId }] = [await session.client(), await session.cluster()]
+  const replaced = new Map<string, WrittenContent | undefined>()
+  for (const given of promote) {
+    const { candidates } = await findPromotable(client, clusterId, given)
+    for (const { path, after } of candidates) replaced.set(path, after)
+  }
+  const { entries } = await readCurrent(client, paths)
+  for (const [path, { content }] of entries) replaced.set(path, content)
+  if (like === undefined) return replaced
+  const { value: change } = await client.getChange(await findChangeId(client, like))
+  const { body, values } = openRevision(change, { clusterId })
+  for (const [path, content] of writtenAt(body.ops, values))
+    if (secretTypeOf(content) !== undefined) replaced.set(path, content)
+  return replaced
 }
 
 export function parseSealPlaces(
@@ -55,11 +103,22 @@ export function parseSealPlaces(
 
 /**
  * Reads a secret, which is never taken from the command line. `from` is a file or `-` for stdin. If stdin is a
- * terminal, it prompts.
+ * terminal, it prompts. It returns bytes unless the secret must keep a `type`.
  */
 export async function readSecret(
-  { environment, resolve }: Session,
+  session: Session,
   path: string,
+  from: string | undefined,
+  type: SecretType | undefined,
+): Promise<Uint8Array | Json> {
+  if (type === undefined) return readSecretBytes(session, `Secret for ${path}: `, from)
+  const bytes = await readSecretBytes(session, `Secret for ${path} (${type}, as JSON): `, from)
+  return readSecretAs(type, path, isBinary(bytes) ? '' : new TextDecoder().decode(bytes))
+}
+
+async function readSecretBytes(
+  { environment, resolve }: Session,
+  question: string,
   from: string | undefined,
 ): Promise<Uint8Array> {
   if (from !== undefined && from !== '-') {
@@ -67,9 +126,7 @@ export async function readSecret(
   }
   const tooLarge = `The secret is larger than ${secretBytesMax} bytes.`
   if (environment.stdinIsTerminal) {
-    const typed = withoutLastBreak(
-      (await environment.askSecret(`Secret for ${path}: `, secretBytesMax)) ?? '',
-    )
+    const typed = withoutLastBreak((await environment.askSecret(question, secretBytesMax)) ?? '')
     if (/^\n*$/.test(typed)) throw cancelled('No secret was given. Nothing was sent.')
     const bytes = new TextEncoder().encode(typed)
     if (bytes.length > secretBytesMax) throw badInput(tooLarge)

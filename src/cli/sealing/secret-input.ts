@@ -92,5 +92,6 @@ function edited(text: string, key: string): string {
 /** A key in PEM or JSON says itself that more is to come, however slowly it arrives. */
 function isUnfinished(text: string): boolean {
   if (/^\{ *\n/.test(text)) return !text.trimEnd().endsWith('}')
+  if (/^\[ *\n/.test(text)) return !text.trimEnd().endsWith(']')
   return text.lastIndexOf('-----BEGIN ') > text.lastIndexOf('-----END ')
 }

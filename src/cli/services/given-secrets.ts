@@ -1,8 +1,8 @@
 /** A rename opens each secret with the service's identity, unless its author gives that secret again with `--seal`. */
-import { isSealedJson, type Path } from '../../core/approval/index.js'
-import { badInput, usage } from '../../base/failures.js'
-import { tryParseJson } from '../../base/parse-json.js'
+import type { Path } from '../../core/approval/index.js'
+import { usage } from '../../base/failures.js'
 import type { Json } from '../../core/signing/index.js'
+import { secretTypeOf } from '../../tasks/file-sync/index.js'
 import type { Secret } from '../../tasks/service-lifecycle/index.js'
 import { parseSealPlaces, readSecret } from '../sealing/seal-ops.js'
 import type { Session } from '../session.js'
@@ -22,13 +22,7 @@ export async function readGivenSecrets(
         'Give its old path, as `countersign sealed list` shows it.',
       )
     }
-    const bytes = await readSecret(session, path, from)
-    const secret = isSealedJson(old.ciphertext)
-      ? (tryParseJson(new TextDecoder().decode(bytes)) as Json | undefined)
-      : bytes
-    if (secret === undefined)
-      throw badInput(`The secret at ${path} is a number, a list or a mapping.`, 'Give it as JSON.')
-    given.set(path, secret)
+    given.set(path, await readSecret(session, path, from, secretTypeOf({ ...old, kind: 'sealed' })))
   }
   return given
 }

@@ -53,3 +53,4 @@ export {
 } from './proposals/standing.js'
 export { requestOfExtension } from './proposals/extension.js'
 export { readStoredFlag } from './proposals/stored-flag.js'
+export { readTypedJson } from './typed-json.js'

@@ -49,7 +49,7 @@ export {
   withCurrentSteps,
   withFlagWords,
 } from './flag-words.js'
-export { findPromotionTargets, type Candidate } from './promotable.js'
+export { findPromotable, findPromotionTargets, type Candidate } from './promotable.js'
 export {
   checkPromotion,
   findOmissions,

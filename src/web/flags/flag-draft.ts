@@ -2,7 +2,7 @@
 import type { Json } from '../../core/signing/index.js'
 import { hasVariants, readRuled, withRules, type StoredFlag } from '../../domain/flags/index.js'
 import { escapeLine, revealingJson } from '../../domain/wording/review/index.js'
-import { readTypedJson } from '../values/typed-json.js'
+import { readTypedJson } from '../../client/api/in-browser.js'
 import { draftsOf, problemOf, ruleOf, type RuleDraft } from './rule-drafts.js'
 
 export interface VariantDraft {

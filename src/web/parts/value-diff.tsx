@@ -14,6 +14,7 @@ import {
   newNodeCheck,
   newRecipientCheck,
   releaseContext,
+  retypedText,
   shownRelease,
   unverifiedReleaseText,
   unverifiedText,
@@ -92,7 +93,10 @@ export function ValueDiff(props: Props) {
     [path, before, after, unverified, missing],
   )
   const { context = own, note } = props
-  if (release === undefined) return <PlainDiff {...props} warning={context.warnings.get(path)} />
+  if (release === undefined) {
+    const warning = context.warnings.get(path) ?? retypedText(sidesOf(props).before, after)
+    return <PlainDiff {...props} warning={warning} />
+  }
   return (
     <div class="diff" data-path={path} tabIndex={-1}>
       <p class="diff-place">

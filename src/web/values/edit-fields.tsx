@@ -121,11 +121,12 @@ function PlainValue({ edit, problems, change }: EditProps) {
 }
 
 function Secret({ edit, change }: EditProps) {
+  const asJson = edit.type === undefined ? '' : `It is ${edit.type}, so write all of it as JSON. `
   return (
     <>
       <Field
         label="New secret"
-        hint="It is sealed in this browser. Neither the nodes nor the approvers can read it."
+        hint={`${asJson}It is sealed in this browser. Neither the nodes nor the approvers can read it.`}
       >
         <textarea
           class="code propose-secret"

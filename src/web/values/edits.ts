@@ -1,6 +1,8 @@
-import { isPath, isSealedJson, readSealedFor } from '../../core/approval/index.js'
+import { isPath, readSealedFor } from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
 import {
+  readCurrent,
+  readTypedJson,
   recipientsOf,
   sealJson,
   verifyRecipients,
@@ -14,7 +16,7 @@ import type { Json } from '../../core/signing/index.js'
 import type { EntryContent } from '../../core/state-machine/index.js'
 import { flagDraftOf, isSoundFlag, type FlagDraft } from '../flags/flag-draft.js'
 import { nodeClient } from '../node-client.js'
-import { readTypedJson } from './typed-json.js'
+import { readSecretAs, secretTypeOf, type SecretType } from '../../tasks/file-sync/index.js'
 import { readServiceRecords } from '../../client/changes/index.js'
 
 /** `kept` reuses the sealed value of an earlier change unchanged, since the page cannot decrypt it. */
@@ -36,8 +38,8 @@ export interface Edit {
   readonly secret: string
   /** A secret that was typed as JSON. It keeps its type while it is not edited. */
   readonly typedSecret?: string
-  /** The sealed value is a number, a list or a mapping. A new secret that is valid JSON then keeps its type too. */
-  readonly isTyped?: boolean
+  /** The type of the value with which the form began, if a new secret must keep it. */
+  readonly type?: SecretType | undefined
   /** The services that can open the secret, separated by commas. Empty for all that read the path. */
   readonly services: string
   readonly sealed?: Extract<ProposedOp, { sealed: object }>['sealed']
@@ -60,12 +62,13 @@ export function editOf(op: ProposedOp): Edit {
     const isFlag = isUnderFlags(op.path) && hasVariants(op.value)
     const stored = isFlag ? flagInValue(op.path, op.value) : undefined
     const flag = stored && flagDraftOf(stored)
-    return { ...edit, form, text, flag, loggedText: text, isDetached: op.detach === true }
+    const type = secretTypeOf({ kind: 'value', value: op.value })
+    return { ...edit, form, text, flag, type, loggedText: text, isDetached: op.detach === true }
   }
   if (!('sealed' in op)) return { ...edit, form: 'delete' }
   const services = readSealedFor(op.sealed)?.map(({ service }) => service) ?? []
-  const isTyped = isSealedJson(op.sealed.ciphertext)
-  return { ...edit, form: 'kept', sealed: op.sealed, services: services.join(', '), isTyped }
+  const type = secretTypeOf({ kind: 'sealed', ...op.sealed })
+  return { ...edit, form: 'kept', sealed: op.sealed, services: services.join(', '), type }
 }
 
 /** Returns an op that writes this content again. */
@@ -147,7 +150,7 @@ export async function opOf(
   edit: Edit,
   documents: Parameters<typeof recipientsOf>[0],
 ): Promise<ProposedOp> {
-  const { path, form, text, secret, sealed, isDetached } = edit
+  const { path, form, text, sealed, isDetached } = edit
   if (form === 'delete') return { action: 'delete', path }
   if (form === 'kept' && sealed !== undefined) return { action: 'put', path, sealed }
   if (form === 'secret') {
@@ -161,13 +164,19 @@ export async function opOf(
         `No service was invited to read ${path}.`,
         'Name the services that can open it.',
       )
-    const read = readTypedJson(secret)
-    const isTyped = edit.isTyped === true || secret === edit.typedSecret
-    const value = isTyped && read.kind === 'ok' ? read.value : secret
-    return { action: 'put', path, sealed: await sealJson(path, value, services) }
+    return { action: 'put', path, sealed: await sealJson(path, await secretOf(edit), services) }
   }
   const value = form === 'text' ? text : (JSON.parse(text) as Json)
   return { action: 'put', path, value, ...(isDetached && { detach: true }) }
+}
+
+/** A path that the user has entered may have a value too. */
+async function secretOf({ path, secret, typedSecret, type: known }: Edit): Promise<Json> {
+  const type =
+    known ?? secretTypeOf((await readCurrent(nodeClient, [path])).entries.get(path)?.content)
+  if (type !== undefined) return readSecretAs(type, path, secret)
+  const read = readTypedJson(secret)
+  return secret === typedSecret && read.kind === 'ok' ? read.value : secret
 }
 
 /** Finds the services that get a secret unless its author names others. */

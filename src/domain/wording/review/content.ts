@@ -1,5 +1,6 @@
 import { isRedactedContent, redactedText } from '../../../base/redacted.js'
 import {
+  isSealedJson,
   readSealedFor,
   type Hex32,
   type Op,
@@ -88,6 +89,23 @@ export function contentLine(content: WrittenContent): string {
     case 'deleted':
       return '(deleted)'
   }
+}
+
+/** Approvers cannot open a secret, so nothing else shows them that its readers get another type. Safe to print. */
+export function retypedText(
+  before: WrittenContent | undefined,
+  after: WrittenContent | undefined,
+): string | undefined {
+  if (after?.kind !== 'sealed' || isRedactedContent(after) || isSealedJson(after.ciphertext))
+    return undefined
+  const was = valueIn(before)
+  const wasTyped =
+    before?.kind === 'sealed'
+      ? isSealedJson(before.ciphertext)
+      : typeof was === 'object' && was !== null
+  return wasTyped
+    ? 'The new secret is a text, and the old value was a list, a mapping or a number. A program may ignore it.'
+    : undefined
 }
 
 /** Like `contentLine`, with a fingerprint that tells two sealed values for the same readers apart. */

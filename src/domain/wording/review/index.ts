@@ -45,6 +45,7 @@ export {
   contentLine,
   exactLine,
   fieldLines,
+  retypedText,
   sealedReaders,
   valueIn,
   valueLines,

@@ -1,8 +1,8 @@
 /** What a person types as JSON is taken exactly, or refused. */
 import fc from 'fast-check'
 import t from 'tap'
-import { readTypedJson } from '../../src/web/values/typed-json.js'
-import '../support/property-seed.js'
+import { readTypedJson } from '../../../src/client/api/typed-json.js'
+import '../../support/property-seed.js'
 
 await t.test('nothing is rounded or dropped in silence', (t) => {
   for (const [text, why] of [
