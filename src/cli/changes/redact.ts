@@ -1,20 +1,24 @@
 /** `countersign redact` (docs/operating/redaction.md). */
 import type { Command } from 'commander'
-import type { Hex16 } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
+import { failure } from '../../base/failures.js'
+import { covers } from '../../base/prefixes.js'
 import { shortId } from '../../base/short-id.js'
 import { firstFew } from '../../base/wording.js'
 import {
+  checkRedactable,
   findChangeId,
   findCopies,
+  findKept,
   findStoppedBackups,
   remainsText,
   requestOfRedaction,
+  type Copies,
 } from '../../client/changes/index.js'
-import { planRewriteOfPaths, type RewritePlan } from '../../tasks/file-sync/index.js'
+import { planRewriteOfPaths } from '../../tasks/file-sync/index.js'
 import type { OpenSession } from '../command-module.js'
-import type { Session } from '../session.js'
-import { notSecretTextOption, ticketOption, type TextOptions } from '../shared-options.js'
+import { mayAsk, type Session } from '../session.js'
+import { gather, ticketOption, type TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { proposeAfterRewrites } from './propose-several.js'
 import { requireFeature } from './require-feature.js'
@@ -22,14 +26,18 @@ import { thenWait, waitOption, type WaitOptions } from './wait.js'
 
 const pathsShownMax = 10
 
-type Options = Pick<TextOptions, 'ticket'> & WaitOptions & { readonly reason: string }
+type Options = Pick<TextOptions, 'ticket' | 'notSecret'> & WaitOptions & { readonly reason: string }
 
 export function define(command: Command, open: OpenSession): void {
   command
     .argument('<change>', 'change id or a prefix of it')
     .requiredOption('--reason <text>', 'why it is redacted; everybody can read that')
     .option(...ticketOption)
-    .option(...notSecretTextOption)
+    .option(
+      '--not-secret <path>',
+      'this value of the change is still in use, and may stay readable; also takes a prefix, and the word reason; repeatable',
+      gather,
+    )
     .option(...waitOption())
     .addHelpText('after', remarks)
     .action(async (text: string, options: Options) => {
@@ -38,42 +46,56 @@ export function define(command: Command, open: OpenSession): void {
         await requireFeature(client, 'redactions', 'A redaction')
         const changeId = await findChangeId(client, text)
         // This fails if the change is redacted already, and says by whom.
-        const { paths: written } = (await client.getChange(changeId)).value
-        session.output.warn(remainsText)
-        await warnOfCopies(session, changeId, written)
-        await warnOfBackups(session)
+        const { value: change } = await client.getChange(changeId)
+        checkRedactable(change)
         const { clusterId } = await session.cluster()
+        session.output.warn(remainsText)
+        warnOfCopies(session, await findCopies(client, change, clusterId))
+        await warnOfBackups(session)
         const request = {
           ...requestOfRedaction(changeId),
           ...definedFields(options, ['reason', 'ticket']),
         }
-        return proposeAfterRewrites(session, request, async (paths) =>
-          warnOfValues(session, await planRewriteOfPaths(client, clusterId, paths)),
-        )
+        return proposeAfterRewrites(session, request, async (paths) => {
+          const plan = await planRewriteOfPaths(client, clusterId, paths)
+          const kept = findKept(change, clusterId, plan.entries)
+          await confirmKept(session, kept, options.notSecret ?? [])
+          return plan
+        })
       })
     })
 }
 
-function warnOfValues({ output }: Session, plan: RewritePlan): RewritePlan {
-  if (plan.entries.length === 0) return plan
-  const paths = firstFew(plan.entries, pathsShownMax, ({ path }) => path)
-  output.warn(
-    `the current values of ${escapeLine(paths)} stay readable, and are first written again. If one of them is the secret, stop here and replace it.`,
+/** `--yes` does not cover this, because a secret that is written again needs a further redaction. */
+async function confirmKept(
+  session: Session,
+  kept: readonly string[],
+  notSecret: readonly string[],
+): Promise<void> {
+  const unclear = kept.filter((path) => !covers(notSecret, path))
+  if (unclear.length === 0) return
+  const text = `The change's values at ${firstFew(unclear, pathsShownMax)} are still in use. They would be copied into a new change, and stay readable.`
+  if (mayAsk(session)) {
+    session.output.note(escapeLine(text))
+    const answer = await session.environment.ask('May all of them stay readable? [y/N] ')
+    if (/^y(es)?$/i.test(answer?.trim() ?? '')) return
+  }
+  throw failure(
+    'SPLITS_CHANGE',
+    `${text} Nothing was proposed.`,
+    'First replace the value that you want to hide. For the others, add --not-secret with their path, or a prefix that ends with "/".',
+    { paths: unclear },
   )
-  return plan
 }
 
-async function warnOfCopies(
-  { client, output }: Session,
-  changeId: Hex16,
-  written: readonly string[],
-): Promise<void> {
-  for (const copy of await findCopies(await client(), changeId, written)) {
+function warnOfCopies({ output }: Session, { found, gap }: Copies): void {
+  for (const copy of found) {
     const [id, named] = [shortId(copy.changeId), firstFew(copy.paths, pathsShownMax)]
     output.warn(
-      `change ${id} wrote the same value at ${escapeLine(named)}, which stays readable until you redact that change too: countersign redact ${id}`,
+      `change ${id} holds the same value at ${escapeLine(named)}. If that is what you want to hide, redact it too: countersign redact ${id}`,
     )
   }
+  if (gap !== undefined) output.warn(gap)
 }
 
 async function warnOfBackups({ client, output }: Session): Promise<void> {
@@ -89,4 +111,5 @@ async function warnOfBackups({ client, output }: Session): Promise<void> {
 const remarks = `
 Once it is approved, nobody but the group auditors can read the values, title,
 reason and comments of the change. Who approved it stays visible. Values of the
-change that are still in use are proposed again first, and stay readable.`
+change that are still in use are proposed again first, and stay readable. You are
+asked about them, and --yes does not answer that.`

@@ -61,7 +61,15 @@ export {
   type PromotionPlan,
   type WhyKept,
 } from './promotion.js'
-export { findCopies, findStoppedBackups, remainsText, requestOfRedaction } from './redaction.js'
+export {
+  type Copies,
+  checkRedactable,
+  findCopies,
+  findKept,
+  findStoppedBackups,
+  remainsText,
+  requestOfRedaction,
+} from './redaction.js'
 export { requestOfUndoing, stagesAgainText } from './undo-rollback.js'
 export { needPreview, previewMessage, refuseUnchanged, refuseUntimely, tierIn } from './preview.js'
 export { findChangeId, findChangeIds, readChange, type OpenChange } from './read-change.js'
@@ -75,7 +83,13 @@ export {
   type Reviewed,
 } from './verified-diff.js'
 export { WhatIf, type AffectedChange } from './what-if.js'
-export { mayQuote, readReadership, readRestrictions } from './restrictions.js'
+export {
+  mayQuote,
+  readReadership,
+  type Redaction,
+  readRedactions,
+  readRestrictions,
+} from './restrictions.js'
 export { isReplaceable } from './replacement.js'
 export { readByMajority } from './majority-read.js'
 export { composeRoutine, isChoice } from './compose-routine.js'

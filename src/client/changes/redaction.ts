@@ -1,19 +1,32 @@
 /** The request for a redaction, and what its author should know first (docs/operating/redaction.md). */
 import {
   documentsIn,
+  isLayoutPath,
+  isOpen,
+  isSystemPath,
   pathOfChange,
   type Hex16,
+  type Hex32,
   type Id,
   type Path,
 } from '../../core/approval/index.js'
-import { canonicalText } from '../../core/signing/index.js'
+import { canonicalText, type Json, type JsonObject } from '../../core/signing/index.js'
+import { failure } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
-import { redactedText } from '../../base/redacted.js'
 import { shortId } from '../../base/short-id.js'
-import type { HistoryView } from '../../domain/queries/index.js'
+import { counted } from '../../base/wording.js'
+import type { ChangeSummary, ChangeView, EntryView } from '../../domain/queries/index.js'
+import {
+  isSameWritten,
+  openRevision,
+  valueIn,
+  writtenAt,
+  type WrittenContent,
+} from '../../domain/wording/review/index.js'
 import { entriesAt, type ClusterReads } from '../api/internal.js'
 import type { ChangeRequest } from './change-request.js'
+import { readRedactions } from './restrictions.js'
 
 const auditorsGroup = 'auditors'
 
@@ -31,39 +44,106 @@ export function requestOfRedaction(changeId: Hex16): ChangeRequest {
   }
 }
 
+/** The nodes refuse the same, but only once it is signed. Throws TRANSITION_NOT_ALLOWED. */
+export function checkRedactable(change: ChangeView): void {
+  const { changeId, paths } = change
+  const id = shortId(changeId)
+  const refuse = (why: string, next: string): Error =>
+    failure('TRANSITION_NOT_ALLOWED', `Change ${id} ${why}.`, next, { changeId })
+  if (paths.some(isSystemPath))
+    throw refuse('writes under /sys/, which is never redacted', 'Nothing was signed.')
+  if (isOpen(change))
+    throw refuse(
+      'is still open',
+      `Reject it first, or let its author run: countersign withdraw ${id}`,
+    )
+}
+
+/** Returns the paths of those entries that have a plain value of this change. Each of them may be the secret. */
+export function findKept(
+  change: ChangeView,
+  clusterId: Hex32,
+  entries: readonly EntryView[],
+): readonly Path[] {
+  const own = groupedBy(writesOf(change, clusterId), ([path]) => path)
+  return entries.flatMap(({ path, content }) =>
+    content.kind !== 'sealed' && own.get(path)?.some(([, one]) => isSameWritten(one, content))
+      ? path
+      : [],
+  )
+}
+
+export interface Copies {
+  readonly found: readonly { readonly changeId: Hex16; readonly paths: readonly Path[] }[]
+  /** Set if the search is incomplete. A sentence without its capital. */
+  readonly gap: string | undefined
+}
+
+/** A redaction is urgent, and a long history must not hold it up. */
+const searchMs = 60_000
+
+/** A node limits the concurrent requests of one caller. */
+const changesAtOnce = 4
+
+/** A shorter text at another path is more likely a common word than a copy. */
+const copiedLengthMin = 8
+
 /**
- * Returns the other changes that wrote a value of this one, with those paths. A value stays readable until every change
- * that wrote it again is redacted, and making a cluster private causes such changes unasked.
+ * Returns the other changes that hold a value of this one, in any state and revision. Only the change itself shows the
+ * paths of its earlier revisions, so all are read, and those of the same paths first.
  */
 export async function findCopies(
   client: ClusterReads,
-  changeId: Hex16,
-  paths: readonly Path[],
-): Promise<readonly { readonly changeId: Hex16; readonly paths: readonly Path[] }[]> {
-  const histories = await mapInGroups(paths, async (path) => (await client.history(path)).value)
-  const copies = histories.flatMap((writes) => copiesIn(writes, changeId))
-  return [...groupedBy(copies, (copy) => copy.changeId)].map(([id, own]) => ({
-    changeId: id,
-    paths: own.map(({ path }) => path),
-  }))
+  change: ChangeView,
+  clusterId: Hex32,
+): Promise<Copies> {
+  const marks = new Set(writesOf(change, clusterId).flatMap(marksOf))
+  const redacted = new Set((await readRedactions(client)).flatMap(({ changeIds }) => changeIds))
+  const { value: listed } = await client.listChanges()
+  const paths = new Set(change.paths)
+  const isNear = (other: Listed): number => Number(other.paths.some((one) => paths.has(one)))
+  const others = listed
+    .filter(({ changeId }) => changeId !== change.changeId && !redacted.has(changeId))
+    .filter((other) => !other.paths.every(isSystemPath))
+    .sort((a, b) => isNear(b) - isNear(a))
+  const signal = AbortSignal.timeout(searchMs)
+  const search = async ({ changeId }: Listed): Promise<Copies['found']> => {
+    signal.throwIfAborted()
+    const { value: other } = await client.getChange(changeId, { signal })
+    const same = writesOf(other, clusterId).filter((write) =>
+      marksOf(write).some((mark) => marks.has(mark)),
+    )
+    return same.length === 0 ? [] : [{ changeId, paths: [...new Set(same.map(([path]) => path))] }]
+  }
+  const results = await mapInGroups(others, (one) => search(one).catch(() => null), changesAtOnce)
+  const unread = results.filter((one) => one === null).length
+  const gap = `${counted(unread, 'change')} could not be searched, and may hold the same values.`
+  return { found: results.flatMap((one) => one ?? []), gap: unread === 0 ? undefined : gap }
 }
 
-/** Returns the writes next to the change's own that have its value, unless that is still current. The newest comes first. */
-function copiesIn(writes: readonly HistoryView[], changeId: Hex16): readonly HistoryView[] {
-  // A rollback has no author.
-  const at = writes.findIndex((write) => write.changeId === changeId && write.author !== '')
-  const { content } = writes[at] ?? {}
-  if (content === undefined || content.kind === 'deleted') return []
-  const differs = (write: HistoryView): boolean =>
-    canonicalText(write.content) !== canonicalText(content)
-  const replacedAt = writes.slice(0, at).findLastIndex(differs)
-  if (replacedAt < 0) return []
-  const beganAt = writes.findIndex((write, place) => place > at && differs(write))
-  return writes
-    .slice(replacedAt + 1, beganAt < 0 ? undefined : beganAt)
-    .filter(
-      (write) => write.changeId !== changeId && write.author !== '' && write.title !== redactedText,
-    )
+type Listed = Pick<ChangeSummary, 'changeId' | 'paths'>
+
+type Write = readonly [Path, WrittenContent]
+
+function writesOf(change: ChangeView, clusterId: Hex32): readonly Write[] {
+  return change.revisions.flatMap(({ revision }) => {
+    const { body, values } = openRevision(change, { clusterId, revision })
+    return [...writtenAt(body.ops, values), ...writtenAt(body.rollback?.ops ?? [], values)]
+  })
+}
+
+/** Two writes share a mark if they put the same value at the same path, or have the same long text anywhere. */
+function marksOf([path, content]: Write): readonly string[] {
+  if (content.kind === 'sealed') return [`sealed ${content.ciphertext}`]
+  const value = isLayoutPath(path) ? undefined : valueIn(content)
+  if (value === undefined || value === null || typeof value === 'boolean') return []
+  const texts = textsIn(value).filter(({ length }) => length >= copiedLengthMin)
+  return [`${path} ${canonicalText(value)}`, ...texts.map((text) => `text ${text}`)]
+}
+
+function textsIn(value: Json): readonly string[] {
+  if (typeof value !== 'object' || value === null) return [String(value)]
+  return Object.values<Json>(value as JsonObject).flatMap(textsIn)
 }
 
 export interface StoppedBackups {

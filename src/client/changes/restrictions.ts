@@ -1,13 +1,16 @@
 /** The lists under /sys/readers/, for tools that copy or export what they read (docs/operating/read-access.md). */
 import {
   asDocument,
+  changesRedactedBy,
   documentsIn,
   isPartOf,
   isRedaction,
   isRestrictedBy,
   Readership,
+  type Hex16,
   type Path,
   type Readers,
+  type Revision,
 } from '../../core/approval/index.js'
 import type { CountersignClient, ReadOptions } from '../api/index.js'
 
@@ -21,6 +24,23 @@ export async function readRestrictions(
       content.kind === 'value' ? [asDocument('readers', content.value)] : [],
     )
     .filter((one) => !isRedaction(one))
+}
+
+export interface Redaction {
+  /** The change that wrote the redaction, and its index. */
+  readonly by: Hex16
+  readonly index: Revision
+  readonly changeIds: readonly Hex16[]
+}
+
+export async function readRedactions(
+  client: Pick<CountersignClient, 'list'>,
+): Promise<readonly Redaction[]> {
+  const { value } = await client.list('/sys/readers/')
+  return value.flatMap((entry) => {
+    const changeIds = documentsIn('readers', [entry]).flatMap(changesRedactedBy)
+    return changeIds.length === 0 ? [] : { by: entry.changeId, index: entry.modRevision, changeIds }
+  })
 }
 
 /** Reports whether everybody who may read a change of the paths `to` may also read one of the paths `from`. */

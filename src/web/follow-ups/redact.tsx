@@ -5,7 +5,9 @@ import type { Refusal } from '../../base/errors.js'
 import { firstFew } from '../../base/wording.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import {
+  checkRedactable,
   findCopies,
+  findKept,
   findStoppedBackups,
   onBaseOf,
   remainsText,
@@ -50,10 +52,11 @@ export function Redact({ query }: { readonly query: Query }) {
 
 type Warnings = Awaited<ReturnType<typeof readWarnings>>
 
-async function readWarnings({ change: { changeId, paths } }: OpenedChange) {
+async function readWarnings({ change, opened }: OpenedChange) {
+  checkRedactable(change)
   const { maintenance } = await readRoute<StatusView>('/status')
   return {
-    copies: await findCopies(nodeClient, changeId, paths),
+    copies: await findCopies(nodeClient, change, opened.body.clusterId),
     backups: await findStoppedBackups(nodeClient, maintenance?.backups ?? []),
   }
 }
@@ -65,7 +68,7 @@ function Steps({
   readonly warnings: Warnings
   readonly earlier: OpenedChange
 }) {
-  const { changeId, clusterId } = earlier.opened.body
+  const { changeId } = earlier.opened.body
   const [plan, setPlan] = useState<RewritePlan>()
   const [proposed, setProposed] = useState<readonly Hex16[]>([])
   const redaction = requestOfRedaction(changeId)
@@ -100,8 +103,7 @@ function Steps({
   const instead = (refusal: Refusal) => {
     const paths = placesToRewrite(refusal)
     return (
-      plan === undefined &&
-      paths.length > 0 && <InUse {...{ paths, changeId, clusterId }} onPlan={setPlan} />
+      plan === undefined && paths.length > 0 && <InUse {...{ paths, earlier }} onPlan={setPlan} />
     )
   }
   return (
@@ -131,13 +133,14 @@ function Cautions({ copies, backups }: Warnings) {
   return (
     <>
       <Notice tone="warn">{capitalised(remainsText)}</Notice>
-      {copies.map(({ changeId, paths }) => (
+      {copies.found.map(({ changeId, paths }) => (
         <Notice key={changeId} tone="warn">
-          <ChangeLink id={changeId} /> wrote the same value at{' '}
-          {firstFew(paths, pathsShownMax, escapeLine)}, which stays readable until you{' '}
+          <ChangeLink id={changeId} /> holds the same value at{' '}
+          {firstFew(paths, pathsShownMax, escapeLine)}. If that is what you want to hide,{' '}
           <a href={linkTo(['redact'], { change: changeId })}>redact that change too</a>.
         </Notice>
       ))}
+      {copies.gap !== undefined && <Notice tone="warn">{copies.gap}</Notice>}
       {backups !== undefined && (
         <Notice tone="warn">
           {escapeLine(capitalised(backups.text))} That holds for you too. First{' '}
@@ -166,35 +169,33 @@ const adoptions: Pick<CountersignClient, 'adoption'> = {
 
 function InUse({
   paths,
-  changeId,
-  clusterId,
+  earlier,
   onPlan,
 }: {
   readonly paths: readonly string[]
-  readonly changeId: string
-  readonly clusterId: string
+  readonly earlier: OpenedChange
   readonly onPlan: (plan: RewritePlan) => void
 }) {
   const answer = useSettled(async () => {
-    const plan = await planRewriteOfPaths(nodeClient, clusterId, paths)
+    const plan = await planRewriteOfPaths(nodeClient, earlier.opened.body.clusterId, paths)
     await refuseHeldBack(adoptions, plan)
     return plan
   }, paths.join())
   return (
-    <Answered answer={answer}>{(plan) => <FirstStep {...{ plan, changeId, onPlan }} />}</Answered>
+    <Answered answer={answer}>{(plan) => <FirstStep {...{ plan, earlier, onPlan }} />}</Answered>
   )
 }
 
 function FirstStep({
   plan,
-  changeId,
+  earlier: { change, opened },
   onPlan,
 }: {
   readonly plan: RewritePlan
-  readonly changeId: string
+  readonly earlier: OpenedChange
   readonly onPlan: (plan: RewritePlan) => void
 }) {
-  const own = plan.entries.filter((entry) => entry.changeId === changeId)
+  const own = findKept(change, opened.body.clusterId, plan.entries)
   return (
     <Panel title="One step comes first">
       <div class="stack">
@@ -208,7 +209,7 @@ function FirstStep({
             want to hide, replace it first.
           </Notice>
         )}
-        {own.slice(0, pathsShownMax).map(({ path }) => (
+        {own.slice(0, pathsShownMax).map((path) => (
           <p key={path}>
             <a href={linkTo(['propose'], { path })}>
               Replace <code>{escapeLine(path)}</code> …

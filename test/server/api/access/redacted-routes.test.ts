@@ -57,7 +57,8 @@ await t.test(
 )
 
 await carry('person', 'groups', 'carol', '--create=auditors')
-for (const id of [withdrawn, pasted, rolledBack]) await carry('redact', id, '--reason=Pasted')
+for (const id of [withdrawn, pasted, rolledBack])
+  await carry('redact', id, '--reason=Pasted', '--not-secret=/prod/shop/pool')
 const last = await carry('propose', '--title=Last', '--set=/prod/last=the-end')
 await client.receipt(last)
 const late = await cluster.startEdge('late')
@@ -144,6 +145,6 @@ await t.test('the command names the changes that wrote the same value', async (t
   const redact = async (id: string): Promise<string> =>
     (await run(['redact', id, '--reason=Pasted', '--as=alice', '--yes'], { workingDirectory }))
       .stderr
-  t.match(await redact(first), `change ${again.slice(0, 8)} wrote the same value at /prod/mail/to`)
-  t.match(await redact(again), `change ${first.slice(0, 8)} wrote the same value at /prod/mail/to`)
+  t.match(await redact(first), `change ${again.slice(0, 8)} holds the same value at /prod/mail/to`)
+  t.match(await redact(again), `change ${first.slice(0, 8)} holds the same value at /prod/mail/to`)
 })
