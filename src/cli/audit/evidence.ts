@@ -39,7 +39,7 @@ import { asJson } from '../../core/signing/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { logAccessOf, newestLogUrl, resolveTrust, type TrustFlags } from './trust.js'
-import { readRestrictions } from '../../client/changes/index.js'
+import { readRedactions, readRestrictions } from '../../client/changes/index.js'
 import { standingPrefix } from '../../core/approval/index.js'
 
 export async function exportEvidence(
@@ -85,6 +85,7 @@ async function sourceOf(session: Session, place: string | undefined): Promise<Ev
     signed: log.signed,
     genesis: asJson(genesis),
     restrictions: () => readRestrictions(client),
+    redactions: () => readRedactions(client),
     standingChanges: async () => (await client.listChanges({ prefix: standingPrefix })).value,
     part: (digest) => log.part(digest),
     read: (path) => client.get(path),

@@ -33,6 +33,7 @@ import { toHex } from '../../core/signing/index.js'
 import { lateStartOf, leavesBefore, signedAtOf } from './checkpoints.js'
 import { PeriodWrites, changeOf, type Write } from './period-writes.js'
 import { noReceipt, parseHead, type OpenedHead } from './proof-format.js'
+import { Redactions } from './redactions.js'
 import { RowMaker, type Row } from './rows.js'
 import { periodText, type Scope } from './scope.js'
 import { standingInLeaves, standingRowOf, type StandingRow } from './standing-approvals.js'
@@ -56,6 +57,8 @@ export interface Evidence extends Pick<PeriodWrites, 'outside' | 'setBacks'> {
   readonly lacksStanding: boolean
   /** False for the proof of an earlier build, whose list must be rebuilt without that column. */
   readonly hasReasons: boolean
+  /** How many changes have been redacted since the first leaf. */
+  readonly redacted: number
 }
 
 export interface EvidenceCheck {
@@ -118,11 +121,12 @@ async function check(next: NextLine, trust: Trust): Promise<EvidenceCheck> {
   const confirmed = (cosigned?.cosignatures ?? []).map(({ seconds }) => Number(seconds) * 1000)
   const reached = Math.max(period.lastTime, Math.min(signedAt, maxOf([0, ...confirmed])))
   const { faults, ...approvals } = readStanding(head, period, { trust, origin })
+  const { redactions, unproven } = readRedactions(head, { trust, origin })
   const { rows, receipts } = await readRows(
     period.writes,
     next,
     { trust, origin },
-    new RowMaker(head.reasons, approvals.standing),
+    new RowMaker(head.reasons, approvals.standing, redactions),
   )
   const findings = [
     ...('step' in signers ? [signers] : (cosigned?.findings ?? [])),
@@ -134,6 +138,7 @@ async function check(next: NextLine, trust: Trust): Promise<EvidenceCheck> {
     checkPeriod(head, { older, lateStart, reached }),
     receipts,
     ...faults,
+    ...unproven,
   ]
   const evidence = {
     scope: { since, until, prefix },
@@ -149,6 +154,7 @@ async function check(next: NextLine, trust: Trust): Promise<EvidenceCheck> {
     outside: period.outside,
     setBacks: period.setBacks,
     hasReasons: head.reasons !== undefined,
+    redacted: redactions.changeIds.size,
   }
   return { verdict: worstVerdict(findings), findings, evidence, reached }
 }
@@ -280,10 +286,7 @@ function readStanding(
   const faults: Finding<string>[] = []
   for (const line of lines.filter((one) => one !== noReceipt)) {
     const receipt = receiptIn(line)
-    const fault: Fault | null =
-      receipt?.leaf['origin'] === log.origin
-        ? faultOfReceipt(receipt, log.trust)
-        : ['invalid', 'its receipt is malformed, or of another log']
+    const fault = faultInLog(receipt, log)
     if (fault !== null)
       faults.push(finding('standing', fault[0], `a standing approval: ${fault[1]}`))
     if (receipt === null || fault?.[0] === 'invalid') continue
@@ -297,7 +300,27 @@ function readStanding(
   return { standing: [...rows.values()].sort((a, b) => a.index - b.index), lacksStanding, faults }
 }
 
+function readRedactions(
+  head: OpenedHead,
+  log: Log,
+): { readonly redactions: Redactions; readonly unproven: readonly Finding<string>[] } {
+  const redactions = new Redactions()
+  const unproven = (head.redactions ?? []).flatMap((line) => {
+    const receipt = receiptIn(line)
+    const fault = faultInLog(receipt, log)
+    if (receipt !== null && fault?.[0] !== 'invalid') redactions.add(receipt)
+    return fault === null ? [] : finding('redactions', fault[0], `a redaction: ${fault[1]}`)
+  })
+  return { redactions, unproven }
+}
+
 type Fault = readonly [verdict: Verdict, why: string]
+
+function faultInLog(receipt: Receipt | null, { origin, trust }: Log): Fault | null {
+  return receipt?.leaf['origin'] === origin
+    ? faultOfReceipt(receipt, trust)
+    : ['invalid', 'its receipt is malformed, or of another log']
+}
 
 function faultOf(write: Write, receipt: Receipt | null, { trust, origin }: Log): Fault | null {
   if (receipt === null) return ['invalid', 'its receipt was dropped or is malformed']

@@ -19,11 +19,12 @@ export interface ReasonSource {
   part(digest: string): Promise<Uint8Array | null>
 }
 
-/** Adds the leaves to `period`, and returns the parts in base64. */
+/** Adds the leaves to `period`, and returns the parts in base64. Nothing needs those of a redacted change. */
 export async function collectReasons(
   source: ReasonSource,
   leaves: AsyncIterable<{ readonly leaf: LeafFields; readonly index: number }>,
   period: PeriodWrites,
+  redacted: ReadonlySet<string>,
 ): Promise<readonly string[]> {
   const proposed = new Map<string, readonly string[] | null>()
   for await (const { leaf, index } of leaves) {
@@ -37,7 +38,8 @@ export async function collectReasons(
     event === 'change'
       ? (proposed.get(changeId) ?? digestsInReceipt(await source.receipt(changeId)))
       : causes.flatMap((cause) => ('digest' in cause ? cause.digest : []))
-  const digests = new Set((await mapInGroups(period.writes, digestsOf)).flat())
+  const shown = period.writes.filter(({ changeId }) => !redacted.has(changeId))
+  const digests = new Set((await mapInGroups(shown, digestsOf)).flat())
   let room = reasonsBytesMax
   const parts = await mapInGroups([...digests].filter(isDigest), async (digest) => {
     const part = await source.part(digest)

@@ -13,8 +13,10 @@ import {
 } from '../../core/audit/index.js'
 import { dense, restoredStateFormat } from '../../core/audit/receipt/index.js'
 import { badInput } from '../../base/failures.js'
+import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import { isObject } from '../../base/unknown-json.js'
+import type { Redaction } from '../../client/changes/index.js'
 import { renderNote, toBase64, type JsonObject } from '../../core/signing/index.js'
 import { lateStartOf, leavesBefore, signedAtOf, type SignedTree } from './checkpoints.js'
 import { changeOf, PeriodWrites } from './period-writes.js'
@@ -39,6 +41,7 @@ export interface EvidenceSource extends ReadAccess, ReasonSource {
   hashes(index: number): Promise<Uint8Array>
   /** Returns the changes under /sys/standing/. */
   standingChanges(): Promise<readonly StandingChange[]>
+  redactions(): Promise<readonly Redaction[]>
 }
 
 export interface Making {
@@ -72,7 +75,8 @@ export async function* proofLines(
   const checkpoint = renderNote(signed.note)
   const leaves = () => leavesFrom(source, first, checkReadable, onProgress)
   const period = new PeriodWrites(scope)
-  const reasons = await collectReasons(source, leaves(), period)
+  const { redactions, redacted } = await redactionsSince(source, first)
+  const reasons = await collectReasons(source, leaves(), period, redacted)
   const standing = await standingReceipts(source, period)
   const head: Head = {
     format: evidenceFormat,
@@ -84,6 +88,7 @@ export async function* proofLines(
     genesis,
     reasons,
     ...(standing.length > 0 && { standing }),
+    ...(redactions.length > 0 && { redactions }),
   }
   yield JSON.stringify(head)
 
@@ -100,6 +105,27 @@ export async function* proofLines(
     yield* await Promise.all(some.map(({ changeId }) => receiptLine(source, changeId)))
     onProgress(`${at + some.length} of ${writes.length} receipts`)
   }
+}
+
+/** A redaction follows its change, so one from before the first leaf concerns nothing in the proof. */
+async function redactionsSince(
+  source: EvidenceSource,
+  first: number,
+): Promise<{ readonly redactions: readonly string[]; readonly redacted: ReadonlySet<string> }> {
+  const { ri } = await leafAt(source, first)
+  const later = (await source.redactions()).filter(({ index }) => index >= ri)
+  const redactions: string[] = []
+  for (const changeId of new Set(later.map(({ by }) => by))) {
+    const line = await receiptLine(source, changeId)
+    if (line === noReceipt) {
+      throw badInput(
+        `The node has no receipt of the redaction ${shortId(changeId)}, so the list would show what that hides.`,
+        'Export it again, or from another node.',
+      )
+    }
+    redactions.push(line)
+  }
+  return { redactions, redacted: new Set(later.flatMap(({ changeIds }) => changeIds)) }
 }
 
 async function standingReceipts(
@@ -169,10 +195,12 @@ async function findStart(
   return 0
 }
 
+async function leafAt(source: EvidenceSource, index: number): Promise<LeafFields> {
+  return leafIn(decoder.decode((await source.bundle(bundleOf(index)))[index % tileWidthMax]))
+}
+
 async function provableScope(source: EvidenceSource, asked: Scope, first: number): Promise<Scope> {
-  const leafAt = async (index: number): Promise<LeafFields> =>
-    leafIn(decoder.decode((await source.bundle(bundleOf(index)))[index % tileWidthMax]))
-  const last = await leafAt(Number(source.signed.checkpoint.size) - 1)
+  const last = await leafAt(source, Number(source.signed.checkpoint.size) - 1)
   const reached = Math.max(last.ts, signedAtOf(source.signed))
   if (asked.since > reached) {
     throw badInput(
@@ -180,7 +208,7 @@ async function provableScope(source: EvidenceSource, asked: Scope, first: number
       'Choose an earlier start, or a newer copy of the log.',
     )
   }
-  const since = Math.max(asked.since, first === 0 ? (lateStartOf(await leafAt(0)) ?? 0) : 0)
+  const since = Math.max(asked.since, first === 0 ? (lateStartOf(await leafAt(source, 0)) ?? 0) : 0)
   if (asked.until !== null && asked.until <= since) {
     throw badInput(
       `The period ends before this log begins, at ${timeText(since)}.`,

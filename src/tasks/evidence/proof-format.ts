@@ -38,6 +38,8 @@ export interface Head extends Scope {
   readonly reasons?: readonly string[]
   /** The receipts of the standing approvals, each as a line. Absent if there are none. */
   readonly standing?: readonly string[]
+  /** The receipts of the redactions that may concern these leaves, each as a line. Absent if there are none. */
+  readonly redactions?: readonly string[]
 }
 
 export interface OpenedHead extends Head {
@@ -65,6 +67,7 @@ export function parseHead(line: string): OpenedHead | null {
     Array.isArray(before) &&
     isTexts(reasons) &&
     isTexts(head['standing'] ?? []) &&
+    isTexts(head['redactions'] ?? []) &&
     isObject(genesis)
   if (!isWhole) return null
   const hashes = before.map((hash) => fromBase64(String(hash)) ?? new Uint8Array())

@@ -39,6 +39,7 @@ export function cautionsOf({
   setBacks,
   rows,
   lacksStanding,
+  redacted,
 }: Evidence): readonly string[] {
   const missing = rows.filter(({ receipt }) => receipt === 'missing').length
   const restored = (at: number): string =>
@@ -52,6 +53,11 @@ export function cautionsOf({
     ),
     ...(missing === 0 ? [] : [unread]),
     ...(lacksStanding ? ['Some standing approvals have no receipt, and are not listed.'] : []),
+    ...(redacted === 0
+      ? []
+      : [
+          `Redacted changes: ${redacted}. The list hides their content, and values that an earlier rollback may have restored from them. ${evidenceFiles.proof} still has that content, under any prefix, because the signatures cover it. Give that file only to people who may read it.`,
+        ]),
   ]
 }
 

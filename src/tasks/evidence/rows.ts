@@ -5,6 +5,7 @@ import {
   type ProvenRollback,
   type Receipt,
 } from '../../core/audit/receipt/index.js'
+import { redactedText } from '../../base/redacted.js'
 import { fromBase64, type Json } from '../../core/signing/index.js'
 import {
   differenceLine,
@@ -14,6 +15,7 @@ import {
   type WrittenContent,
 } from '../../domain/wording/review/index.js'
 import type { Write } from './period-writes.js'
+import { Redactions } from './redactions.js'
 import type { StandingRow } from './standing-approvals.js'
 import { WholeDifferences, type PathWrite, type WholeDifference } from './whole-differences.js'
 
@@ -76,8 +78,15 @@ export class RowMaker {
 
   readonly #standing: ReadonlyMap<string, StandingRow>
 
+  readonly #redactions: Redactions
+
   /** Without `reasons`, the rows are those of a build that listed none. */
-  constructor(reasons?: readonly string[], standing: readonly StandingRow[] = []) {
+  constructor(
+    reasons?: readonly string[],
+    standing: readonly StandingRow[] = [],
+    redactions = new Redactions(),
+  ) {
+    this.#redactions = redactions
     this.#standing = new Map(standing.map((row) => [row.changeId, row]))
     this.#reasons = reasons && openParts(reasons.flatMap((part) => fromBase64(part) ?? []))
   }
@@ -107,12 +116,18 @@ export class RowMaker {
       ticket: escapeLine(body.ticket ?? this.#standing.get(write.standing ?? '')?.ticket ?? ''),
       proposedAt: record.openedAt ?? null,
       approvedAt: record.approvedAt ?? null,
+      ...(this.#redactions.changeIds.has(write.changeId) && {
+        title: redactedText,
+        reason: redactedText,
+        ...(body.ticket !== undefined && { ticket: redactedText }),
+      }),
     }
     if (undone !== null) {
+      const restored = this.#redactions.ofRollback(undone.written, undone.index)
       // The row of a rollback has no difference, because released builds must derive the same list.
       return write.event === 'end'
-        ? { ...row, ...this.#noteWrites(undone.written, undone.index) }
-        : { ...row, writes: this.#whole.add(undone.written, undone.index) }
+        ? { ...row, ...this.#noteWrites(restored, undone.index) }
+        : { ...row, writes: this.#whole.add(restored, undone.index) }
     }
     if (write.event !== 'change') return row
     return {
@@ -146,7 +161,7 @@ export class RowMaker {
   }
 
   #difference(
-    { ops, base }: ProposeBody,
+    { changeId, ops, base }: ProposeBody,
     { parts }: Receipt,
     revision: number,
   ): Pick<Row, 'difference' | 'writes'> {
@@ -156,7 +171,7 @@ export class RowMaker {
       content,
       previousModRevision: bases.get(path),
     }))
-    return this.#noteWrites(written, revision)
+    return this.#noteWrites(this.#redactions.ofChange(changeId, written), revision)
   }
 
   /** Returns their difference, and remembers them as the old values of later rows. */

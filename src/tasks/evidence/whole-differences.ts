@@ -1,4 +1,5 @@
 /** Keeps the old and the new value of every path that a row writes, which the row's own difference only sums up. */
+import { isRedactedContent, redactedText } from '../../base/redacted.js'
 import {
   escapeLine,
   revealingJson,
@@ -37,7 +38,7 @@ export class WholeDifferences {
 
   #textOf(content: WrittenContent): string {
     if (content.kind === 'deleted') return notSet
-    if (content.kind === 'sealed') return '(sealed)'
+    if (content.kind === 'sealed') return isRedactedContent(content) ? redactedText : '(sealed)'
     if (!('value' in content)) return '(signed, but not in the proof)'
     const text = revealingJson(JSON.stringify(content.value))
     if (text.length > this.#room) return '(only in the proof)'

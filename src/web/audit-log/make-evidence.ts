@@ -3,6 +3,7 @@ import { documentsIn, standingPrefix, type Readers } from '../../core/approval/i
 import { tileAt, tileWidthMax } from '../../core/audit/index.js'
 import { isErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import { readRedactions } from '../../client/changes/index.js'
 import {
   checkProofLines,
   csvLines,
@@ -21,6 +22,7 @@ import type { JsonObject } from '../../core/signing/index.js'
 import { fetchBytes, fetchJson, type Settled } from '../http.js'
 import { readToken } from '../keys/read-token.js'
 import { namedRestores } from '../named-restores.js'
+import { nodeClient } from '../node-client.js'
 import { ServedLog } from './served-log.js'
 import type { ChangesView, EntriesAnswer } from '../../server/api/admin/index.js'
 
@@ -78,6 +80,7 @@ async function servedSource(): Promise<EvidenceSource> {
     signed,
     genesis: valueOf(await fetchJson<JsonObject>('/genesis')),
     restrictions: () => restrictionsAfter(''),
+    redactions: () => readRedactions(nodeClient),
     standingChanges: () => standingChangesBefore(Number.MAX_SAFE_INTEGER),
     read: async (path) =>
       valueOf(await fetchJson(`/values/current?path=${encodeURIComponent(path)}`)),

@@ -77,7 +77,8 @@ function partsOf(write: LineWrite, name: string, style: FlagStyle): readonly Par
   if (flag !== undefined) return [() => flag]
   if (after === undefined) return [() => `- ${name}`]
   const sign = before === undefined ? '+ ' : ''
-  if (after.kind === 'sealed') return [() => `${sign}${name} (sealed)`]
+  if (after.kind === 'sealed')
+    return [() => `${sign}${name} ${isRedactedContent(after) ? redactedText : '(sealed)'}`]
   if (is === undefined) return [() => `${sign}${name} (large value)`]
   if (before === undefined) return [() => `+ ${name} ${shortValue(is)}`]
   if (was === undefined) {
