@@ -19,6 +19,7 @@ import { escapeLine } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'
 import { failureJson, type Output } from '../output.js'
 import { countOption } from '../shared-options.js'
+import { MirrorGuard } from './mirror-guard.js'
 import type { Session } from '../session.js'
 
 interface Options {
@@ -78,8 +79,10 @@ async function monitor(
   try {
     printStarted(output, url, mirror)
     const client = new LogClient({ url, signal, wait, access: logAccessOf(session) })
-    const checkOnce = (): Promise<Round> =>
-      followOnce({
+    const guard = new MirrorGuard(session, mirror)
+    const checkOnce = async (): Promise<Round> => {
+      await guard.check(url, signal)
+      return followOnce({
         client,
         mirror,
         policy,
@@ -91,6 +94,7 @@ async function monitor(
           if (output.json) output.result({ event: 'fetching', ...fetched }, () => [])
         }),
       })
+    }
     if (options.once === true) printRound(output, await checkOnce())
     else await checkRepeatedly(output, checkOnce, (options.every ?? 60) * 1000, signal)
   } catch (thrown) {

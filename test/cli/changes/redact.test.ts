@@ -1,0 +1,109 @@
+// @integration
+/** What `redact` asks and names, and what an auditor's folder and a mirror show afterwards. */
+import { readFile, stat, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import t from 'tap'
+import { serveCluster } from '../../server/api/access/served-cluster.js'
+import { run, type Ran } from '../terminal.js'
+
+const operators = (count: number) => [{ count, group: 'operators' }]
+const undo = {
+  id: 'undo',
+  paths: ['/prod/**'],
+  propose: { groups: ['operators'] },
+  need: operators(2),
+  bake: { for: '1h', overlap: 'allow' },
+  rollback: { plan: 'inverse', by: operators(1) },
+}
+const workingDirectory = t.testdir({ 'policy.json': JSON.stringify({ format: 1, rules: [undo] }) })
+const { client, tried, countersign, propose, carry } = await serveCluster(workingDirectory)
+const inFolder = (...names: readonly string[]): string => path.join(workingDirectory, ...names)
+const typed = (line: string, answers?: readonly string[]): Promise<Ran> =>
+  run([...line.split(' '), '--timeout=2m'], { workingDirectory, ...(answers && { answers }) })
+const redacting = (id: string): string => `redact ${id} --reason=Pasted --as=alice`
+const set = (...values: readonly string[]): readonly string[] => [
+  'propose',
+  '--title=Edit',
+  ...values.map((one) => `--set=/prod/${one}`),
+]
+const countChanges = async (): Promise<number> => (await client.listChanges()).value.length
+
+await carry('propose', '--title=Rules', '--set-file=/sys/policies/prod=policy.json')
+await carry('person', 'groups', 'carol', '--create=auditors')
+await typed('audit monitor --once --mirror=older')
+
+await t.test('--yes does not copy a value that is still in use', async (t) => {
+  const id = await carry(...set('mail/to=jane-at-home', 'mail/port=25'))
+  const before = await countChanges()
+  for (const more of ['', ' --not-secret=/prod/mail/port'])
+    t.match((await typed(`${redacting(id)} --yes${more}`)).stderr, /mail\/to are still in use/)
+  t.match((await typed(redacting(id), ['n'])).asked, [/stay readable/])
+  t.equal(await countChanges(), before)
+  await carry(...set('mail/to=desk'))
+  t.equal((await typed(`${redacting(id)} --yes --not-secret=/prod/mail/`)).exit, 0)
+})
+
+await t.test('an open change is refused before anything else', async (t) => {
+  const { stderr } = await typed(`${redacting(await propose(...set('open=1')))} --yes`)
+  t.match(stderr, /^error TRANSITION_NOT_ALLOWED.*still open.*countersign withdraw/s)
+})
+
+await t.test('it names every change with the same value', async (t) => {
+  const withdrawn = await propose(...set('a/user=john-at-home'))
+  await countersign('withdraw', withdrawn, '--as=alice')
+  const rejected = await propose(...set('b/users=["root","john-at-home"]'))
+  await countersign('reject', rejected, '--reason=No', '--as=bob')
+  const revised = await propose(...set('a/user=john-at-home'))
+  await countersign('revise', revised, '--set=/prod/c/other=1', '--as=alice')
+  const active = await carry(...set('a/user=john-at-home'))
+  const other = await propose(...set('a/user=somebody-else'))
+  const { stderr } = await typed(`${redacting(withdrawn)} --yes`)
+  for (const id of [rejected, revised, active])
+    t.match(stderr, `countersign redact ${id.slice(0, 8)}`)
+  t.notMatch(stderr, other.slice(0, 8))
+})
+
+await t.test(
+  "an auditor's list hides a redacted change, and says what the proof has",
+  async (t) => {
+    const pasted = await carry(
+      'propose',
+      '--set=/prod/d/note=canary',
+      '--title=Canary',
+      '--reason=canary',
+    )
+    await countersign('rollback', await carry(...set('d/note=undone')), '--as=alice')
+    await carry(...set('d/note=replaced'))
+    await client.receipt(await carry('redact', pasted, '--reason=Pasted'), { level: 'certified' })
+    const { stdout } = await typed('audit export --evidence=q1 --since=2020-01-01 --as=carol')
+    t.match(stdout, /Redacted changes: 1\..*proof\.jsonl still has/s)
+    for (const name of ['changes.csv', 'differences.csv', 'report.html']) {
+      const text = await readFile(inFolder('q1', name), 'utf8')
+      t.notMatch(text, /canary/i, name)
+      t.match(text, /\(redacted\).*replaced/s, name)
+    }
+    t.equal((await tried('audit', 'verify', 'q1')).exit, 0)
+
+    const [first = '', ...rest] = (await readFile(inFolder('q1', 'proof.jsonl'), 'utf8')).split(
+      '\n',
+    )
+    const head = JSON.parse(first) as { readonly reasons: string[]; readonly redactions: string[] }
+    t.notMatch(head.reasons.map((part) => Buffer.from(part, 'base64').toString()).join(), 'canary')
+    const edited = JSON.stringify({ ...head, redactions: ['null'] })
+    await writeFile(inFolder('q1', 'proof.jsonl'), [edited, ...rest].join('\n'))
+    t.match((await tried('audit', 'verify', 'q1')).json.error, { code: 'PROOF_INVALID' })
+  },
+)
+
+await t.test(
+  'a new mirror of a closed log is private, and an older one gets a warning',
+  { skip: process.platform === 'win32' && 'Windows has no modes' },
+  async (t) => {
+    const isOpen = async (name: string): Promise<boolean> =>
+      ((await stat(inFolder(name))).mode & 1) > 0
+    t.equal((await typed('audit monitor --once --mirror=newer --as=carol')).exit, 0)
+    t.notOk(await isOpen('newer'))
+    const { stderr } = await typed('audit monitor --once --mirror=older --as=carol')
+    t.equal(stderr.includes('chmod o-rwx'), await isOpen('older'))
+  },
+)
