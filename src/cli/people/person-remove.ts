@@ -37,7 +37,12 @@ export function define(command: Command, open: OpenSession): void {
         const to = chooseSponsor(found, person, author, options.sponsor)
         const agents = agentsOf(found, person.id).map(({ id }) => id)
         const report = async (): Promise<object> => {
-          const leaver = { name: person.id, ids: [person.id], agents }
+          const leaver = {
+            name: person.id,
+            ids: [person.id],
+            agents,
+            isHuman: person.kind === 'human',
+          }
           const { lines, json } = await findLeaverSecrets(session, leaver)
           session.output.note(
             '',

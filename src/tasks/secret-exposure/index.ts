@@ -8,3 +8,4 @@ export {
   seenReasons,
   type SecretSearch,
 } from './seen-secrets.js'
+export { keyFolderTexts } from './key-folders.js'

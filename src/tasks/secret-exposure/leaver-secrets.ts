@@ -11,6 +11,7 @@ import { shellWord } from '../../base/shell-word.js'
 import { readRestrictions, type AuthorAccess } from '../../client/changes/index.js'
 import { chooseRecipients } from '../../client/api/in-browser.js'
 import type { SealedContent } from '../../client/api/index.js'
+import { keyFolderTexts, type KeyFolder } from './key-folders.js'
 import {
   laterReadsText,
   searchSecrets,
@@ -44,8 +45,9 @@ export async function findLeaverSecrets(
 ): Promise<LeaverSecrets> {
   const { name } = leaver
   const asked = isPrivate(access)
-  const { secrets, gaps } = await search(access, leaver).catch((thrown: unknown) => ({
+  const { secrets, gaps, keyFolders } = await search(access, leaver).catch((thrown: unknown) => ({
     secrets: [],
+    keyFolders: [],
     gaps: [
       `The secrets that ${name} has seen could not be looked up (${CountersignError.from(thrown).code}). Run \`countersign sealed list\`.`,
     ],
@@ -64,6 +66,7 @@ export async function findLeaverSecrets(
       areSecretsComplete: gaps.length === 0 && secrets.every(({ why }) => why !== 'unknown'),
     },
     lines: [
+      ...(leaver.isHuman === true ? keyFolderTexts(name, keyFolders) : []),
       ...heading,
       ...secrets.flatMap(({ path, why, command }) => [
         `  ${path}: ${name} ${seenReasons[why]}.`,
@@ -86,7 +89,11 @@ async function isPrivate(access: LeaverAccess): Promise<boolean> {
 async function search(
   access: LeaverAccess,
   leaver: Leaver,
-): Promise<{ readonly secrets: readonly SeenSecret[]; readonly gaps: readonly string[] }> {
+): Promise<{
+  readonly secrets: readonly SeenSecret[]
+  readonly gaps: readonly string[]
+  readonly keyFolders: readonly KeyFolder[]
+}> {
   const signal = AbortSignal.timeout(searchMs)
   const [client, cluster] = [await access.client(), await access.cluster()]
   const found = await searchSecrets(client, { ...cluster, signal })
@@ -104,7 +111,7 @@ async function search(
       `You may not read ${hidden.join(', ')}, so secrets may be missing here. Let one of their readers run \`countersign sealed list\`.`,
     signal.aborted && 'The search ran out of time. `countersign sealed list` searches for longer.',
   ]
-  return { secrets, gaps: gaps.filter((gap) => gap !== false) }
+  return { secrets, keyFolders: found.keyFolders, gaps: gaps.filter((gap) => gap !== false) }
 }
 
 /**

@@ -11,6 +11,7 @@ import {
 import type { SealedContent } from '../../client/api/index.js'
 import { decodeEntries, governedAfter, valuesOf } from '../../client/changes/governed-documents.js'
 import type { ClusterReads } from '../../client/changes/index.js'
+import { findKeyFolders, type KeyFolder } from './key-folders.js'
 import { alikeSecretText, whoHasSeen, type Exposure } from './who-has-seen.js'
 
 export interface Leaver {
@@ -18,6 +19,8 @@ export interface Leaver {
   readonly ids: readonly Id[]
   /** Their pipelines and AI agents, whose secrets they may have supplied. */
   readonly agents?: readonly Id[]
+  /** A person may have held the key folders of services. */
+  readonly isHuman?: boolean
   /** The folders that are deleted with it. */
   readonly folders?: readonly string[]
 }
@@ -42,6 +45,7 @@ interface ExposedSecret {
 export interface SecretSearch {
   readonly secrets: readonly ExposedSecret[]
   readonly services: readonly ServiceRecord[]
+  readonly keyFolders: readonly KeyFolder[]
   /** Returns the restricted paths that this person may not read, and so has not searched. */
   readonly hiddenFrom: (person: Id | null) => readonly string[]
 }
@@ -62,13 +66,17 @@ export async function searchSecrets(
   const sealed = entries.flatMap(({ path, content }) =>
     content.kind === 'sealed' ? { path, content } : [],
   )
-  const exposures = await whoHasSeen(client, sealed, { clusterId, signal })
+  const [exposures, keyFolders] = await Promise.all([
+    whoHasSeen(client, sealed, { clusterId, signal }),
+    findKeyFolders(client, entries, signal),
+  ])
   const restricted = { ...governed, readers: valuesOf(documents, 'readers') }
   return {
     secrets: sealed.flatMap((one, at) =>
       exposures[at] ? { ...one, exposure: exposures[at] } : [],
     ),
     services: serviceRecordsOf(governed.people(), valuesOf(documents, 'service')),
+    keyFolders,
     hiddenFrom: (person) => restrictionsAgainst(restricted, person).flatMap(({ paths }) => paths),
   }
 }
@@ -106,6 +114,6 @@ function whySeen(
 
 export function laterReadsText(name: string, isPrivate: boolean): string {
   return isPrivate
-    ? `The cluster is private, so ${name} can read nothing more once they are removed. They keep what they have copied.`
+    ? `The cluster is private, so the removal ends what ${name} can read with their own keys. They keep what they have copied.`
     : `Without a key, ${name} can still read every unrestricted value and its history from a node or edge within reach. That includes old ciphertexts, so a copy of a service's identity opens all that was ever sealed for it there.`
 }

@@ -70,7 +70,12 @@ export function Remove({ cluster, person }: TaskProps) {
             <h2>Secrets to rotate afterwards</h2>
             <Answered answer={search}>
               {(secrets) => (
-                <SeenSecrets found={secrets} id={id} agents={agents.map((agent) => agent.id)} />
+                <SeenSecrets
+                  found={secrets}
+                  id={id}
+                  isHuman={person.kind === 'human'}
+                  agents={agents.map((agent) => agent.id)}
+                />
               )}
             </Answered>
             <p class="quiet">You find this list again under People, Removed.</p>

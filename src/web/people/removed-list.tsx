@@ -31,7 +31,9 @@ export function RemovedList({
             <div class="people-secrets">
               <h2>Secrets to rotate</h2>
               <Answered answer={search}>
-                {(found) => <SeenSecrets {...{ found, id, agents }} />}
+                {(found) => (
+                  <SeenSecrets {...{ found, id, agents }} isHuman={person.kind === 'human'} />
+                )}
               </Answered>
             </div>
           </li>

@@ -4,6 +4,7 @@ import type { ClusterReads } from '../../client/changes/index.js'
 import { escapeLine } from '../../domain/wording/review/index.js'
 import type { ChangeRow } from '../../server/api/admin/index.js'
 import {
+  keyFolderTexts,
   searchSecrets,
   secretsSeenBy,
   seenReasons,
@@ -50,15 +51,22 @@ export function SeenSecrets({
   found,
   id,
   agents,
+  isHuman,
 }: {
   readonly found: SecretSearch
   readonly id: string
   readonly agents: readonly string[]
+  readonly isHuman: boolean
 }) {
   const secrets = secretsSeenBy(found, { name: id, ids: [id], agents })
   const hidden = found.hiddenFrom(useSigner()?.person ?? null)
   return (
     <>
+      {isHuman && (
+        <Notice tone="warn">
+          {keyFolderTexts(id, found.keyFolders).map(escapeLine).join(' ')}
+        </Notice>
+      )}
       {secrets.length === 0 && hidden.length === 0 && (
         <p class="quiet">The history shows no current secret that {id} has seen.</p>
       )}
