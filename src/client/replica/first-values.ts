@@ -124,6 +124,13 @@ export function deliveredIn(snapshot: Snapshot): Snapshot {
   return snapshot.early?.delivered ?? snapshot
 }
 
+/** Returns the changes that a program with this revision has early. It is empty once the stages have brought them all. */
+export function earlyIn(snapshot: Snapshot | undefined, revision: number): readonly number[] {
+  if (snapshot?.early === undefined || snapshot.values === snapshot.early.delivered.values)
+    return []
+  return [...snapshot.early.revisions].filter((one) => one <= revision).sort((a, b) => a - b)
+}
+
 /** A program that has run well without any value has its defaults to lose. */
 function hasNothingToLose({ running, good, verdict }: UnitRecord): boolean {
   if (running === undefined) return true

@@ -82,6 +82,8 @@ export interface UnitState {
   readonly skipped?: readonly number[]
   /** The later deliveries that it has too. */
   readonly ahead?: readonly number[]
+  /** The changes that it took before their stages reached it. */
+  readonly early?: readonly number[]
   readonly problem?: DatedProblem | undefined
   readonly isWaiting?: boolean
   readonly isRestartDue?: boolean
@@ -347,7 +349,8 @@ export class Reporter {
     const at = this.#driftedAt
     const noted =
       at === undefined ? report : withLabel(report, driftedLabel, String(this.#dates.timeAt(at)))
-    return this.#unready === null ? noted : withLabel(noted, unreadyLabel, this.#unready)
+    const whole = this.#unready === null ? noted : withLabel(noted, unreadyLabel, this.#unready)
+    return withGaps(whole, 'early', this.#state.early ?? [])
   }
 
   #dated(given: DatedProblem | undefined): UnitProblem | undefined {

@@ -18,7 +18,7 @@ import {
 } from './decision/refusals.js'
 import type { Apply, Choice, Decision, Situation, UnitRecord } from './decision/types.js'
 import { isReadBy, isUnset } from './decision/values.js'
-import { deliveredIn, type FirstValues } from './first-values.js'
+import { deliveredIn, earlyIn, type FirstValues } from './first-values.js'
 import { Inquiry } from './inquiry.js'
 import type { Ledger } from './ledger.js'
 import { retryMs, timerMsMax } from './limits.js'
@@ -502,6 +502,12 @@ export class Unit {
 
   #report(): void {
     const { reporter, restarts } = this.#options
-    reporter?.set({ ...stateOf(this.#position(), restarts), attempt: this.#attempts?.reported })
+    const state = stateOf(this.#position(), restarts)
+    const early = earlyIn(this.#snapshot, state.revision)
+    reporter?.set({
+      ...state,
+      ...(early.length > 0 && { early }),
+      attempt: this.#attempts?.reported,
+    })
   }
 }

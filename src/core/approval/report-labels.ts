@@ -30,13 +30,15 @@ export function withLabel(report: UnitReport, name: string, value: string): Unit
 }
 
 /** The reasons why a unit can lack a change while it takes later ones. Each has a label that lists their deliveries. */
-type Gap = 'held-back' | 'skipped' | 'ahead'
+type Gap = 'held-back' | 'skipped' | 'ahead' | 'early'
 
 const gapLabels: Readonly<Record<Gap, string>> = {
   'held-back': 'countersign/held-back',
   skipped: 'countersign/skipped',
   // This one lists the later ones, and the unit's revision stays below what it lacks. So no older node lifts a stop.
   ahead: 'countersign/ahead',
+  // This one lists the activations that a new unit took before their stages reached it. No rollout depends on it.
+  early: 'countersign/early',
 }
 
 /** Keeps the newest revisions if the label cannot hold all. */

@@ -1,4 +1,5 @@
 /** Answers "is it live?" for one change. */
+import { gapsIn } from '../../core/approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
@@ -40,6 +41,12 @@ export function* adoptionOf(
     present,
     ({ state, unit }) => state === 'applied' && isOnlyWritten(unit),
   )
+  const early = yield* filterInSteps(
+    rolledBackAt === undefined ? present : [],
+    ({ state, unit }) =>
+      state === 'unreached' &&
+      gapsIn(unit, 'early')?.includes(delivery.moves[0]?.index ?? 0) === true,
+  )
   // A unit that is gone is not waited for. It is still named, unless another has replaced it.
   const counted = new Set<KnownUnit>()
   yield* eachInSteps(survivors, ({ unit }) => counted.add(unit))
@@ -71,6 +78,7 @@ export function* adoptionOf(
     units: present.length,
     ...counts,
     ...(written.length > 0 && { written: written.length }),
+    ...(early.length > 0 && { early: early.length }),
     states: Object.fromEntries([...byState].map(([state, { length }]) => [state, length])),
     stragglers: statesInOrder.flatMap((state) => firstOf(byState.get(state) ?? [])),
     isComplete: options.isViewComplete && !isRollingOut && isEverywhere,

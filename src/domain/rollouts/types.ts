@@ -93,6 +93,8 @@ export interface Adoption extends UnitCounts {
   readonly units: number
   /** How many of `applied` have only written files, which their programs may not have loaded. Absent if none. */
   readonly written?: number
+  /** How many units have it although no stage has reached them, because they were new. Absent if none. */
+  readonly early?: number
   /** How many units are in each state of a straggler. */
   readonly states: Readonly<Partial<Record<Straggler['state'], number>>>
   /** Some of each state, failures first. */
@@ -147,7 +149,12 @@ export type NextStep = 'inspect' | 'rollback' | 'forward' | 'undo-rollback'
 
 /** Why reports cannot roll a change back, whatever they say. */
 export type RollbackObstacle =
-  'no-rollback' | 'no-reports' | 'no-detectors' | 'turned-off' | 'blocked'
+  | { readonly withoutReports: readonly { readonly policy: Id; readonly rule: Id }[] }
+  | 'no-rollback'
+  | 'no-reports'
+  | 'no-detectors'
+  | 'turned-off'
+  | 'blocked'
 
 export interface VerdictRow {
   readonly service: string

@@ -105,6 +105,7 @@ const adoption = message(() => v1.Adoption, {
   nextSteps: optional(list(text)),
   isOverwritten: optional(flag),
   written: optional(number),
+  early: optional(number),
   verdict: optional(
     message(() => v1.ChangeVerdict, {
       kind: text,

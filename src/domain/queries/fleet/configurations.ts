@@ -60,6 +60,7 @@ export class Configurations {
     const key = `${unit.revision} ${gaps.join()} ${ahead.join()} ${unit.reads.join(' ')}`
     const known = this.#known.get(key)
     if (known !== undefined) return known
+    const early = gapsIn(unit, 'early') ?? []
     let latest: Folder = []
     for (const read of withoutCovered(unit.reads)) {
       latest = latest.concat(yield* this.#folders.visible(read))
@@ -74,7 +75,7 @@ export class Configurations {
       const { revision, delivery } = written
       const isStaged =
         delivery !== undefined && (gaps.length > 0 || !isOver(written, unit.revision))
-      const at = isStaged ? deliveredAt(delivery, unit) : revision
+      const at = isStaged && !early.includes(revision) ? deliveredAt(delivery, unit) : revision
       const hasIt =
         at !== undefined && (at <= unit.revision || ahead.includes(at)) && !gaps.includes(at)
       isPersonal ||= isStaged

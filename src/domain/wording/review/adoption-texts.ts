@@ -50,7 +50,8 @@ function seemsComplete({ of, units, reached, applied, isComplete }: Adoption): b
   return !isComplete && units > 0 && applied === (of === 'change' ? units : reached)
 }
 
-function countText({ of, units, reached, applied, written = 0, isOverwritten }: Adoption): string {
+function countText(adoption: Adoption): string {
+  const { of, units, reached, applied, written = 0, early = 0, isOverwritten } = adoption
   if (units === 0) return 'no replica reports'
   const known = applied - written
   const isAllWritten = written > 0 && known === 0
@@ -62,7 +63,11 @@ function countText({ of, units, reached, applied, written = 0, isOverwritten }: 
       ? `${values} written on ${written} of ${reached}`
       : `${values} on ${known} of ${reached}${others}`
   }
-  const later = units > reached ? `; ${units - reached} not reached yet` : ''
+  const unreached = units - reached - early
+  const later = [
+    early > 0 ? `; ${early} more started with it before their stage` : '',
+    unreached > 0 ? `; ${unreached} not reached yet` : '',
+  ].join('')
   return isAllWritten
     ? `files written on ${written} of ${units}${later}`
     : `applied by ${known} of ${units}${others}${later}`

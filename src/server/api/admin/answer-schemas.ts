@@ -237,6 +237,7 @@ export const adoptionAnswer = objectOf<Adoption>({
   reached: integer,
   applied: integer,
   written: optional(integer),
+  early: optional(integer),
   failed: integer,
   states: anyObject,
   stragglers: objects,
