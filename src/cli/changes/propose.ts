@@ -105,7 +105,7 @@ export function define(command: Command, open: OpenSession): void {
     .addOption(
       new Option(
         '--then <prefix>',
-        'also propose the values under this prefix, where they follow once they have been healthy',
+        'also propose the values under this prefix, where they follow after a waiting time',
       ).conflicts(['extend', 'rewrite', 'promote']),
     )
     .addOption(

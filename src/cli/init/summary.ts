@@ -108,8 +108,7 @@ function ruleLines(rules: Rules): string[] {
     stages && '  it reaches 10 % of the replicas for 5m, and then all of them',
     hasEmergencies(rules) && emergency,
     lowRisk.length > 0 && `${lowRisk.join(' ')}  1 approval, not counting the author`,
-    hasDefaultRollouts(rules.featureLevel) &&
-      'for 15m, one person or a majority of the nodes can roll such a change back',
+    ...rollbackLines(rules),
     pipelines &&
       `/deployments/**  pipelines may propose; ${approvals} approvals; one person can reject, or revoke for 1h`,
     hasHotfixes(rules) && emergency,
@@ -122,6 +121,18 @@ function ruleLines(rules: Rules): string[] {
     rules.private === true && 'only members can read, and services only their own settings',
     ...loginLines(rules),
   ].filter((line) => typeof line === 'string')
+}
+
+/** Only the rule with stages has `bake.reports`, without which failing replicas undo nothing. */
+function rollbackLines({ featureLevel, stages, lowRisk }: Rules): string[] {
+  if (!hasDefaultRollouts(featureLevel)) return []
+  const except = lowRisk.length === 0 ? '' : `, except under ${lowRisk.join(' ')}`
+  return [
+    'for 15m, one person can roll such a change back',
+    stages
+      ? `  the nodes do so if replicas fail with it${except}`
+      : '  the nodes do not do so if replicas fail with it (--stages lets them)',
+  ]
 }
 
 function pipelinesLine(rules: Rules): string {

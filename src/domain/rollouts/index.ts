@@ -30,7 +30,7 @@ export {
   type Reporters,
 } from './stage-evidence.js'
 export { firstHarmOf, isFailing } from './accidents.js'
-export { explainVerdict } from './verdict/explain.js'
+export { explainVerdict, rollbackObstacleText } from './verdict/explain.js'
 export { isRollingOut, type Sight } from './verdict/survey.js'
 export { Verdicts, type Ruling } from './verdict/verdicts.js'
 export { namesForServices, namesInNeed } from './coverage.js'

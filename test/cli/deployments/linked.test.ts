@@ -531,3 +531,11 @@ await inNewCluster('an emergency that awaits ratification is not called done', a
   await as('bob', `approve ${id(0)}`)
   t.match(await typed('carol', `approve ${id(0)} ${id(1)} --yes`), { exit: 4 })
 })
+
+await inNewCluster('the review promises no health check where time alone counts', async (t) => {
+  await both('timed')
+  const deployment = (await typed('bob', `show ${id(-1)}`)).stdout
+  t.match(deployment.replace(/\s+/g, ' '), 'only a timer')
+  await tag('timed')
+  t.notMatch(deployment + (await typed('bob', `show ${id(-1)}`)).stdout, /been\s+healthy/)
+})

@@ -69,6 +69,20 @@ await t.test('init says which safe defaults a cluster lacks', async (t) => {
   })
 })
 
+await t.test('the summary says where failing replicas undo a change', async (t) => {
+  const summaryOf = async (t: Test, options: string): Promise<string> => {
+    const { stdout, stderr } = await (await setup(t)).init(`${people} ${options}`)
+    return stdout + stderr
+  }
+  await t.test('with stages', async (t) =>
+    t.match(
+      await summaryOf(t, '--low-risk /test/** --stages'),
+      /fail with it, except under \/test/,
+    ),
+  )
+  await t.test('without', async (t) => t.match(await summaryOf(t, '--pipelines'), 'do not do so'))
+})
+
 const noGrant = { error: { code: 'NO_GRANT' } }
 const group = '--set /sys/groups/oncall={"name":"oncall","purpose":"x","members":["bob"]}'
 

@@ -23,8 +23,9 @@ export function findRollbackObstacle(
     { ...activation, paths: change.paths },
     grant.triggers,
   )
-  if (activation.reports === undefined || !triggers.includes(unitReportsTrigger))
-    return 'no-reports'
+  if (activation.reports === undefined)
+    return { withoutReports: grant.by.map(({ policy, rule }) => ({ policy, rule })) }
+  if (!triggers.includes(unitReportsTrigger)) return 'no-reports'
   if (!isAutomationOn(context)) return 'turned-off'
   if (filledBy(context, grant, requestsOfAllDetectors(context)) === null) return 'no-detectors'
   return findRollback(context, change).kind === 'refused' ? 'blocked' : undefined

@@ -38,12 +38,19 @@ const findings: Readonly<Record<VerdictKind, string>> = {
   healthy: '',
 }
 
-const obstacles: Readonly<Record<RollbackObstacle, string>> = {
+const obstacles: Readonly<Record<Extract<RollbackObstacle, string>, string>> = {
   'no-rollback': 'it has no pre-approved rollback, or the time for that is over',
   'no-reports': 'reports of replicas cannot undo this change',
   'no-detectors': 'its rule needs more than the detectors for that',
   'turned-off': 'automatic rollbacks are turned off',
   blocked: 'a freeze or a later change blocks its rollback',
+}
+
+/** Returns a clause without its full stop. Names of rules are ids, so it is safe to print. */
+export function rollbackObstacleText(obstacle: RollbackObstacle): string {
+  if (typeof obstacle === 'string') return obstacles[obstacle]
+  const rules = obstacle.withoutReports.map(({ policy, rule }) => `${policy}/${rule}`).join(' or ')
+  return `\`bake.reports\` was not set in its rule ${rules}. To add that for later changes, see docs/guides/rollback.md#roll-back-without-stages`
 }
 
 /** `isVisible` says whether the asker may see a change. */
@@ -70,7 +77,7 @@ function outlookOf(
     return ['If a restart has helped so far, you can restart the other failing replicas meanwhile.']
   if (!isBlaming(kind) && kind !== 'untested' && kind !== 'unknown') return []
   if (obstacle !== undefined)
-    return [`The nodes will not roll it back, because ${obstacles[obstacle]}.`]
+    return [`The nodes will not roll it back, because ${rollbackObstacleText(obstacle)}.`]
   if (kind === 'unknown') return []
   if (kind !== 'untested') return ['The detectors ask for its rollback.']
   return [

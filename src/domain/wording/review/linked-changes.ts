@@ -2,6 +2,7 @@
 import {
   deploymentsPrefix,
   firstOf,
+  isDeploymentPath,
   isOpen,
   linkMark,
   markIn,
@@ -63,7 +64,11 @@ export function linkText(body: ProposeBody): string | undefined {
   if (all.length > 1) return `Its author has proposed it as part ${number} of ${all.length}.`
   const first = firstOf(body)
   if (first === undefined) return undefined
-  return `It follows change ${shortId(first)}: it takes effect once that has been healthy long enough, and never if that is undone.`
+  const text = `It follows change ${shortId(first)}: it takes effect once that has been in force long enough, and never if that is undone.`
+  // For other values, the rules decide whether health counts, and `stoodSentences` says so.
+  return body.ops.every(({ path }) => isDeploymentPath(path))
+    ? `${text} That is only a timer: nothing checks that it runs there.`
+    : text
 }
 
 /** Returns why a second change can never take effect, in the node's words. The text is not escaped. */

@@ -49,7 +49,7 @@ export const machineWordings: readonly Wordings[] = [
   [machine.tooFewApprovers, 'Too few people can approve this change. {why}'],
   [digestNotPromoted.replace('{why}', machine.notStoodYet), 'It goes to {target} after {stood} in {source}.'],
   [digestNotPromoted, 'It goes to {target} after {stood} in {source}. {why}'],
-  [machine.notPromoted, '{path} takes only what has been healthy at {source} for {stood}. {why}'],
+  [machine.notPromoted, '{path} takes only what has been in force at {source} for {stood}. {why}'],
   [machine.noneSelected, 'This stage has reached no replica yet. Its replicas are selected when nothing else holds it.'],
   [machine.selectionHeld, 'No replicas are selected while the rollout is held.'],
   [machine.selectedAlready, 'These replicas are already selected.'],

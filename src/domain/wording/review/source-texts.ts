@@ -11,7 +11,8 @@ const length = (ms: number): string => lengthText(Math.floor(ms / 1000)) || '0s'
 
 export function stoodSentences(source: SourceView, timeText: TimeText): readonly string[] {
   const { paths, since, requiredMs, needsRecord, record } = source
-  const required = `${counted(paths.length, 'value')} must have been healthy for ${length(requiredMs)}.`
+  const state = needsRecord ? 'healthy' : 'in force'
+  const required = `${counted(paths.length, 'value')} must have been ${state} for ${length(requiredMs)}.`
   if (since === undefined) {
     return [
       `${required} That begins when all readers have the change, and an emergency is ratified.`,

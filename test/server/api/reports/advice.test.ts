@@ -17,11 +17,11 @@ import { reported } from '../../../support/state-machine/tallies.js'
 const watched = { ...reported, bake: { ...reported.bake, overlap: 'allow' } } as const
 
 /** A replica fails after two changes. The verdict is on the second, and names the first. */
-function failing() {
+function failing(fields: Parameters<typeof rule>[2] = watched) {
   const scene = new Scene(authorityHarness(15), 'shop')
   const { harness } = scene
   const { reads } = harness.machine
-  scene.rules(rule('all', ['**'], watched))
+  scene.rules(rule('all', ['**'], fields))
   scene.set({ a: 0, b: 0 })
   const [suspect, changeId] = [scene.set({ a: 1 }), scene.set({ b: 1 })]
   harness.tick()
@@ -80,6 +80,11 @@ for (const [words, arrange] of obstacles) {
   arrange(scene)
   t.match(await told(), words, words.source)
 }
+
+await t.test('it names the rule that lacks reports', async (t) => {
+  const { told } = failing({ ...watched, bake: { for: '15m', overlap: 'allow' } })
+  t.match(await told(), /`bake\.reports` was not set in its rule \S+\/all\. To add that/)
+})
 
 await t.test('another suspect is named, unless it is restricted', async (t) => {
   const { scene, suspect, told } = failing()

@@ -1,5 +1,6 @@
 /** Says what the nodes have done about a change, or why they have not. Their own reasons are shown as they give them. */
 import { unitReportsTrigger } from '../../../../core/approval/index.js'
+import { rollbackObstacleText } from '../../../rollouts/index.js'
 import { stageNumberText } from '../../documents/index.js'
 import type { ChangeView } from '../../../queries/index.js'
 import { isExplainedByUnits, nextStepTexts } from '../adoption-texts.js'
@@ -69,7 +70,10 @@ function whyKept(
   if (isAutomationOff) return 'automatic rollbacks are turned off'
   if (!hasLeader) return 'the cluster has no leader'
   if (incident?.trigger !== undefined) return 'too few detectors have asked for that'
-  if (!triggers.includes(unitReportsTrigger)) return 'reports of replicas cannot undo this change'
+  if (!triggers.includes(unitReportsTrigger)) {
+    const withoutReports = by.map(({ policy, rule }) => ({ policy, rule }))
+    return rollbackObstacleText(waitsForReports(change) ? 'no-reports' : { withoutReports })
+  }
   return nextStepTexts(adoption).length > 0 ? undefined : 'no detector has blamed it so far'
 }
 
