@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { failure } from '../../base/failures.js'
 import { maxOf, pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
-import type { AuditLogStatusView, StatusView } from '../../client/api/index.js'
+import type { AuditLogStatusView, CountersignClient, StatusView } from '../../client/api/index.js'
 import {
   compareStates,
   differentBuildsLines,
@@ -14,6 +14,7 @@ import {
 } from '../../domain/wording/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import type { CountersignError } from '../../base/errors.js'
+import type { Session } from '../session.js'
 import { table } from '../columns.js'
 import { askEach, type NodeAnswer } from '../nodes/ask-every-node.js'
 import { escapeLine, type Style } from '../terminal-text.js'
@@ -30,7 +31,7 @@ import { distanceText, timeText } from '../../base/time-text.js'
 import { findLevelGains, levelGainLines } from './level-gains.js'
 import { standingListLines } from '../present/standing-state.js'
 import { standingIfKnown } from '../../client/changes/index.js'
-import { isPrivacy, hasFeature } from '../../core/approval/index.js'
+import { isPrivacy, hasFeature, type Readers } from '../../core/approval/index.js'
 
 const checkExitCodes = { healthy: 0, degraded: 1, unavailable: 8 } as const
 
@@ -41,7 +42,7 @@ export function define(command: Command, open: OpenSession): void {
     const { output, client: connect, environment, eachNodeMs, clusterIfThere } = session
     const client = await connect()
     output.progress('asking every node ...')
-    const answers = await askEach(client, (at) => client.status(at, { deadlineMs: eachNodeMs }))
+    const { answers, restrictions } = await askNodes(session, client)
     const known = answers.flatMap(({ answer }) => answer ?? [])
     const failed = answers.find(({ error }) => error !== undefined && error.code !== 'UNREACHABLE')
     if (known.length === 0 && failed?.error !== undefined) throw failed.error
@@ -58,7 +59,6 @@ export function define(command: Command, open: OpenSession): void {
     const badSignals = await badSignalsOf(client, addresses, eachNodeMs)
     const raise = findLevelGains(maxOf(known.map(({ featureLevel }) => featureLevel)))
     const answering = nodes.filter((node) => addresses.includes(node.client))
-    const restrictions = await restrictionsIfKnown(client, eachNodeMs)
     const warning = restrictions?.length
       ? await openLogWarning(answering, eachNodeMs, anonymousLogAccess(session))
       : null
@@ -134,6 +134,27 @@ export function define(command: Command, open: OpenSession): void {
       ],
     )
   })
+}
+
+/** A private cluster gives its status to anybody, but without titles. Only the refused read of its restrictions opens the key. */
+async function askNodes(
+  session: Session,
+  client: CountersignClient,
+): Promise<{
+  readonly answers: readonly NodeAnswer<StatusView>[]
+  readonly restrictions?: readonly Readers[] | undefined
+}> {
+  const { eachNodeMs } = session
+  const ask = (at: string): Promise<StatusView> => client.status(at, { deadlineMs: eachNodeMs })
+  const person = session.person()
+  const answers = await askEach(client, ask)
+  if (answers.every(({ answer }) => answer === undefined)) return { answers }
+  const restrictions = await restrictionsIfKnown(client, eachNodeMs)
+  if (session.person() === person) return { answers, restrictions }
+  const again = answers.map(async (one) =>
+    one.answer ? { ...one, answer: await ask(one.address).catch(() => one.answer) } : one,
+  )
+  return { answers: await Promise.all(again), restrictions }
 }
 
 const startNodes =

@@ -1,7 +1,9 @@
 /** Opens the configuration of a service: checks its options, and finds its nodes, key and cache. */
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDrillName } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
+import { exists } from '../../base/durable-files.js'
 import { CountersignError } from '../../base/errors.js'
 import { workDone } from '../../base/work-done.js'
 import { sha256Hex } from '../../core/signing/index.js'
@@ -26,15 +28,22 @@ export type { UnitSource }
  * then rejects with the cause (UNREACHABLE, UNPROVEN ...). It rejects with VALUES_REFUSED if `validate` accepts neither
  * the current nor any earlier values. With `report`, it waits instead if `validate` only misses values that are not set.
  */
-export async function openConfig(options: ConfigOptions): Promise<Config> {
-  const { cacheDir = await usualCacheOf(options) } = options
+export async function openConfig(asked: ConfigOptions): Promise<Config> {
+  const joined = await findJoined(asked)
+  const { keyFile, identity } = joined === undefined ? {} : await ownKeysIfPrivate(joined)
+  const options = { ...asked, ...definedFields({ identity: asked.identity ?? identity }) }
+  const { cacheDir = joined && (await usualCacheOf(joined)) } = options
   const secrets = new OpenedSecrets(options.identity ?? '')
   const config = new LiveConfig(options.prefix ?? '/', new Values(), secrets)
   const role: Role = { listener: config, secrets, healthChanged: () => service.noteHealth() }
   // JavaScript may pass a version as a number, which must not cost the reports.
   const given: unknown = options.artifact ?? process.env['COUNTERSIGN_ARTIFACT']
   const artifact = typeof given === 'string' || typeof given === 'number' ? String(given) : ''
-  const source = await openUnit({ ...options, artifact, ...definedFields({ cacheDir }) }, role)
+  const source = await openUnit(
+    { ...options, artifact, ...definedFields({ cacheDir }) },
+    role,
+    keyFile,
+  )
   const service = new Service({ options, config, secrets, source })
   config.followedBy(service)
   await service.start()
@@ -43,7 +52,11 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
 }
 
 /** With `supervised`, a key that the cluster refuses is an error, where a service would go on with fewer values. */
-export async function openUnit(options: UnitOptions, role: Role): Promise<UnitSource> {
+export async function openUnit(
+  options: UnitOptions,
+  role: Role,
+  usualKeyFile?: string,
+): Promise<UnitSource> {
   const { prefix = '/', service, cacheDir } = options
   const prefixes = [prefix].flat()
   checkPrefixes(prefixes)
@@ -58,7 +71,7 @@ export async function openUnit(options: UnitOptions, role: Role): Promise<UnitSo
       '`revertAfterMs` needs `trust`, because only a receipt shows that a change is a rollback.'
     throw new CountersignError('INPUT_INVALID', message)
   }
-  const key = await reportKeyOf(options, trust)
+  const key = await reportKeyOf(options, trust, usualKeyFile)
   const cluster = [hashOf(trust?.genesis), hashOf(trust?.policy)]
   // A cache written during a restore drill must not be used in production.
   const drills = (trust?.restores ?? []).filter(isDrillName)
@@ -95,14 +108,38 @@ export async function openUnit(options: UnitOptions, role: Role): Promise<UnitSo
   }
 }
 
-/** The folder is taken also if it cannot be written, because the service then hears why it has no cache. */
-async function usualCacheOf({ cluster, service }: ConfigOptions): Promise<string | undefined> {
+interface Joined {
+  readonly folder: string
+  readonly id: string
+}
+
+async function findJoined({ cluster, service }: ConfigOptions): Promise<Joined | undefined> {
   if (typeof cluster !== 'string') return undefined
   const joined = await listJoinedServices(cluster).catch(() => [])
   const id = joined.find((one) => (service === undefined ? joined.length === 1 : one === service))
-  if (id === undefined) return undefined
-  await makeCacheFolder(cacheFolderOf(cluster, id))
-  return cacheFolderOf(cluster, id)
+  return id === undefined ? undefined : { folder: cluster, id }
+}
+
+/** The folder is taken also if it cannot be written, because the service then hears why it has no cache. */
+async function usualCacheOf({ folder, id }: Joined): Promise<string> {
+  await makeCacheFolder(cacheFolderOf(folder, id))
+  return cacheFolderOf(folder, id)
+}
+
+/**
+ * In an open cluster, a program that names no key must go on without one. Only genesis decides, because the cache belongs
+ * to the key's owner, and a start without the cluster must find the same cache.
+ */
+async function ownKeysIfPrivate({
+  folder,
+  id,
+}: Joined): Promise<{ readonly keyFile?: string; readonly identity?: string }> {
+  const { genesis } = await readClusterDirectory(folder)
+  if (genesis.readers === undefined) return {}
+  const keyFile = join(folder, 'people', `${id}.key.pem`)
+  const identityFile = join(folder, 'sealed', `${id}.identity`)
+  const identity = await readFile(identityFile, 'utf8').catch(() => undefined)
+  return { ...((await exists(keyFile)) && { keyFile }), ...definedFields({ identity }) }
 }
 
 async function upstreamsOf({ cluster, cacheDir, via }: UnitOptions): Promise<Upstreams> {

@@ -45,7 +45,7 @@ export interface ConfigOptions {
    * `cache/SERVICE` in the cluster folder, if the service has joined there.
    */
   readonly cacheDir?: string
-  /** The text of the service's identity file (docs/guides/secrets.md). `secret` needs it. */
+  /** The text of the service's identity file (docs/guides/secrets.md). `secret` needs it. Default: that of the joined service, if the cluster was created private. */
   readonly identity?: string
   /** How long the cluster may take to answer at the start. Default 5 000 ms. */
   readonly startWithinMs?: number

@@ -14,7 +14,7 @@ import type { ReadAs, TrustOptions } from '../api/index.js'
 import { revertAfterMsMin, timerMsMax } from '../replica/index.js'
 
 export interface ReportOptions {
-  /** The file of the key that signs the reports. It also signs the service's read token. */
+  /** The file of the key that signs the reports. It also signs the service's read token. Default: that of the joined service, if the cluster was created private. */
   readonly keyFile?: string
   /** The text of such a file, or a signer. */
   readonly key?: string | AsyncSigner
@@ -59,10 +59,13 @@ function checkRange(name: string, ms: number | undefined, min: number, max: numb
 
 /** Asks no node, so that a service can start while the cluster is down. Throws KEY_FILE or INPUT_INVALID. */
 export async function reportKeyOf(
-  { report, service }: UnitOptions,
+  { report: given, service }: UnitOptions,
   trust: TrustOptions | undefined,
+  usualKeyFile?: string,
 ): Promise<ReportKey | undefined> {
-  if (typeof report !== 'object') return undefined
+  const own = typeof given === 'object' ? given : {}
+  const isUsual = usualKeyFile !== undefined && (own.key ?? own.keyFile) === undefined
+  const report = isUsual ? { ...own, keyFile: usualKeyFile } : own
   const signer = await signerOf(report)
   if (signer === undefined) return undefined
   const genesis = trust?.genesis === undefined ? null : jsonBytes(Buffer.from(trust.genesis))
