@@ -409,7 +409,7 @@ function runningOf(
   }
   const health = queryOf(
     'health',
-    '[pg_isready, -q], or a URL such as http://127.0.0.1:8080/healthz',
+    '[pg_isready, -q], [sh, -c, "COMMAND"], or a URL such as http://127.0.0.1:8080/healthz',
   )
   const startTimeout = fields.textOrNone('startTimeout')
   if (startTimeout !== undefined && health === undefined) {

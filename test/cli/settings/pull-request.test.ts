@@ -521,3 +521,17 @@ await t.test('the job waits for a trial, and puts its verdict above the differen
   t.equal((await job(900, 'tried', 'PORT=80\n')).id, id)
   t.match(comments.get(900), /Trial of tried passed.*countersign approve/s)
 })
+
+await t.test('paths with different readers get the advice of one job for each', async (t) => {
+  const readers = JSON.stringify({
+    paths: ['/prod/two/B'],
+    people: ['agent', 'alice', 'bob', 'carol'],
+    groups: [],
+  })
+  const { json } = await cli(
+    `propose --title Hide --set /sys/readers/two=${readers} --as alice --yes`,
+  )
+  await approve(String(json.result['changeId']))
+  const { ran } = await job(90, 'two', 'A=1\nB=2\n')
+  t.match(ran.json.error, { code: 'TOO_LARGE', details: { next: /a job of its own/ } })
+})

@@ -21,6 +21,7 @@ import {
 import { isSame, type Sides } from './compare-fields.js'
 import { Globs } from './globs.js'
 import {
+  describeFirstServiceKey,
   describeFirstTrialKey,
   describeGroup,
   describeKey,
@@ -78,6 +79,8 @@ export function describeDocuments(
           : undefined
       if (key !== undefined && isTrialKey(key, newPeople.get(key.person)))
         return [path, describeFirstTrialKey(key)]
+      if (key?.uses.join() === 'propose' && newPeople.get(key.person)?.kind === 'service')
+        return [path, describeFirstServiceKey(key)]
       const describe = describers[kind] as Describer<Json>
       return [path, sentencesAbout(...describe(edit, context, globs))]
     }),

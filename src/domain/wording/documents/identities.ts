@@ -144,6 +144,14 @@ export function describeKey({ before, after }: Sides<PersonKey>): readonly Claus
   return compareFields(keyWording, before, after)
 }
 
+/** An edge has such a key. For a service, the use `propose` covers nothing of its own making. */
+export function describeFirstServiceKey(key: PersonKey): readonly Sentence[] {
+  return sentencesAbout(keySubject(key), [
+    clause('is new'),
+    clause('can read, but propose only what a federated cluster has approved', 'access'),
+  ])
+}
+
 /** The sentence about the new service already says that it gains access, so its trial key is no further finding. */
 export function describeFirstTrialKey(key: PersonKey): readonly Sentence[] {
   return sentencesAbout(keySubject(key), [

@@ -64,7 +64,11 @@ export async function prepareImport(
       : splitByReaders(plan.differences, plan.readership, level, terms.perChange)
   const needed = batches.length
   if (single !== undefined && needed > 1) {
-    const next = 'Split the pull request, or import these files once without --pull-request.'
+    const readers = new Set(plan.differences.map(({ path }) => plan.readership.of(path).key))
+    const next =
+      readers.size > 1
+        ? 'Give each prefix that has its own readers, such as that of a service, a job of its own with --below PREFIX (docs/guides/pull-requests.md).'
+        : 'Split the pull request, or import these files once without --pull-request.'
     throw new CountersignError(
       'TOO_LARGE',
       `The differences at ${plan.differences.length} paths need ${needed} changes, and a pull request has one. ${why}`,
