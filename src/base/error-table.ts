@@ -261,7 +261,7 @@ const rows = {
     'The rules require a ticket. Propose or revise the change with `--ticket <URL>`. If no ticket fits all its rules, split the change.',
   ),
   NOT_PROMOTED: conflict(
-    'The rules require that the value has been healthy under another prefix first. Set it there, and wait for that time.',
+    'The rules require that the value has been in force under another prefix first. Set it there, and wait for that time.',
   ),
   READERS_DIFFER: conflict(
     'All paths of a change, and those that its layouts name, must have the same readers. Propose a new change for each set of readers, as `import` does.',

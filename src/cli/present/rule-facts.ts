@@ -66,7 +66,7 @@ function rolloutFacts({ bake, promote, stages, risk }: Rule) {
     [
       'promote',
       promote &&
-        `to ${promote.to} only what has been healthy under ${promote.from} for ${promote.stood}`,
+        `to ${promote.to} only what has been in force under ${promote.from} for ${promote.stood}`,
     ],
     ['', promote?.except && `except ${promote.except.join(', ')}`],
     ['stages', stages && planText(stages)],

@@ -229,10 +229,10 @@ await t.test(
     const change = await propose(`--promote ${source.slice(0, 8)}`)
     const { stdout } = await cs(`show ${change}`)
     t.match(stdout, new RegExp(`Promotes change ${source}: x\\n.*Load`))
-    t.match(stdout, /Promoted from change \w+\. 3 values must have been healthy for 1h/)
+    t.match(stdout, /Promoted from change \w+\. 3 values must have been in force for 1h/)
     t.match(
       (await mcp('explain_change', { change })).stdout,
-      /leaves out values.*promotedFrom.*must have been healthy/,
+      /leaves out values.*promotedFrom.*must have been in force/,
     )
 
     const later = await activate(set('staging', 'pool=3'))

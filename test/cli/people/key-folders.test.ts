@@ -37,7 +37,7 @@ async function admit(inviting: string, folder: string, proposing: string): Promi
     reader: hear,
     listener: hear,
   })
-  const fingerprint = (): string => /\b[0-9A-Z]{4}(-[0-9A-Z]{4}){3}\b/.exec(said)?.[0] ?? 'none'
+  const fingerprint = (): string => /^fingerprint of .*?([0-9A-Z-]{19})/m.exec(said)?.[1] ?? 'none'
   await until(
     () => typed(`${proposing.replace('FINGERPRINT', fingerprint())} --as=alice`),
     ({ exit }) => exit === 0,

@@ -72,7 +72,7 @@ export const rewordings: readonly (readonly [old: string, now: string])[] = [
   ['SIGNAL  BAD WHEN', 'METRIC  BAD WHEN'],
   ['critical signal without', 'critical metric without'],
   ['no signal errors', 'no metric errors'],
-  ['/stood/', '/has been healthy/'],
+  ['/stood/', '/has been in force/'],
   ['/ lapsed .*', '/ rolled back, not ratified .*'],
 ]
 

@@ -158,7 +158,7 @@ await t.test('one approval from each person renames it, and the old unit runs on
   )
   await t.rejects(
     run('propose --set /prod/store/POOL=70 --title More --as bob'),
-    /has been healthy/,
+    /has been in force/,
     'and so has the rule',
   )
   t.match(

@@ -23,7 +23,7 @@ export function stagesAt(tier: Tier, rules: Sides<Rule>): FieldWording<readonly 
 
 function promotionText({ from, to, stood, except }: RulePromotion): string {
   const others = except === undefined ? '' : ` (except ${except.join(', ')})`
-  return `a value for ${to}${others} has been healthy under ${from} for ${stood}`
+  return `a value for ${to}${others} has been in force under ${from} for ${stood}`
 }
 
 export const promote: FieldWording<RulePromotion> = (before, after) => {

@@ -102,7 +102,7 @@ await t.test('a looser rollout weakens a rule, and its sentence says so', async 
     [{ stages: plan('20 100') }, { stages: plan('10 100') }, /20%:5m 100%:5m instead of 10%/],
     [{ risk: { high: { stages: plan('10 100') } } }, { stages: plan('10 100') }, /no longer/],
     [{ promote: { ...promote, stood: '5m' } }, { promote }, /for 5m instead of 1h/],
-    [{}, { promote }, /no longer requires that a value for \/prod\/ has been healthy/],
+    [{}, { promote }, /no longer requires that a value for \/prod\/ has been in force/],
     [{ bake: { ...bake, overlap: 'allow' } }, { bake }, /need not wait/],
   ] as const) {
     t.same([tightens(loose, tight), tightens(tight, loose)], [true, false])

@@ -140,7 +140,7 @@ await t.test('a refusal shows no detail that is meant for programs', async (t) =
 await t.test('a removal does not say that the person can read without a key', async (t) => {
   const words = ['person', 'remove', 'erin', '--as=alice', '--yes']
   const { stdout, stderr } = await run(words, { workingDirectory })
-  t.match(stdout + stderr, 'The cluster is private, so erin can read nothing more')
+  t.match(stdout + stderr, 'The cluster is private, so the removal ends what erin can read')
   t.notMatch(stdout + stderr, 'can still read')
   await countersign('withdraw', /change (\w{32}) /.exec(stdout)?.[1] ?? '', '--as=alice')
 })
