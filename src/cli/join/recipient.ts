@@ -16,6 +16,7 @@ import {
 import { recipientCode } from '../../domain/wording/review/index.js'
 import { readTextFile } from '../../domain/formats/index.js'
 import { shortCode } from '../../core/signing/index.js'
+import { readKeyFile } from '../../core/signing/key-file.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord, shortPath } from '../terminal-text.js'
 import { clusterOf, connectTo, listCluster, makeSecretFolder } from './cluster-files.js'
@@ -36,7 +37,11 @@ export async function joinAsRecipient(
   const identityFile = identityFileOf(folder, id)
   const recipient = await findOrMakeIdentity(identityFile, invitation)
   const where = listCluster(session, cluster)
-  const client = await connectTo(session, cluster)
+  // A private cluster shows the service's document only to a member, such as the service that has joined here.
+  const signer = await readKeyFile(path.join(folder, 'people', `${id}.key.pem`), {}).catch(
+    () => undefined,
+  )
+  const client = await connectTo(session, cluster, signer && { member: { person: id, signer } })
   const outcome = async (): Promise<true | undefined> => {
     const now = (await readService(client, id))?.recipient
     if (now === recipient) return true

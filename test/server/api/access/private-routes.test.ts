@@ -141,7 +141,7 @@ await t.test('a removal does not say that the person can read without a key', as
   const words = ['person', 'remove', 'erin', '--as=alice', '--yes']
   const { stdout, stderr } = await run(words, { workingDirectory })
   t.match(stdout + stderr, 'The cluster is private, so the removal ends what erin can read')
-  t.notMatch(stdout + stderr, 'can still read')
+  t.notMatch(stdout + stderr, 'Without a key')
   await countersign('withdraw', /change (\w{32}) /.exec(stdout)?.[1] ?? '', '--as=alice')
 })
 
