@@ -5,6 +5,8 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { makeKeyRequest } from '../../../src/tasks/provisioning/key-request.js'
 import { generateSigner, readKeyFile, writeKeyFile } from '../../../src/core/signing/key-file.js'
+import { briefGenesisLines } from '../../../src/cli/init/summary.js'
+import { readClusterDirectory } from '../../../src/client/api/index.js'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
 
@@ -71,8 +73,10 @@ await t.test('init says which safe defaults a cluster lacks', async (t) => {
 
 await t.test('the summary says where failing replicas undo a change', async (t) => {
   const summaryOf = async (t: Test, options: string): Promise<string> => {
-    const { stdout, stderr } = await (await setup(t)).init(`${people} ${options}`)
-    return stdout + stderr
+    const { init, directory } = await setup(t)
+    await init(`${people} ${options}`)
+    const { genesis } = await readClusterDirectory(directory)
+    return briefGenesisLines(genesis).join('\n')
   }
   await t.test('with stages', async (t) =>
     t.match(
