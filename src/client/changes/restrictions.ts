@@ -38,7 +38,9 @@ export async function readRedactions(
 ): Promise<readonly Redaction[]> {
   const { value } = await client.list('/sys/readers/')
   return value.flatMap((entry) => {
-    const changeIds = documentsIn('readers', [entry]).flatMap(changesRedactedBy)
+    const { content } = entry
+    const changeIds =
+      content.kind === 'value' ? changesRedactedBy(asDocument('readers', content.value)) : []
     return changeIds.length === 0 ? [] : { by: entry.changeId, index: entry.modRevision, changeIds }
   })
 }
