@@ -5,6 +5,8 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { makeKeyRequest } from '../../../src/tasks/provisioning/key-request.js'
 import { generateSigner, readKeyFile, writeKeyFile } from '../../../src/core/signing/key-file.js'
+import { briefGenesisLines } from '../../../src/cli/init/summary.js'
+import { readClusterDirectory } from '../../../src/client/api/index.js'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
 
@@ -67,6 +69,22 @@ await t.test('init says which safe defaults a cluster lacks', async (t) => {
       /^under \/prod\/\*\*, one person cannot roll/,
     ])
   })
+})
+
+await t.test('the summary says where failing replicas undo a change', async (t) => {
+  const summaryOf = async (t: Test, options: string): Promise<string> => {
+    const { init, directory } = await setup(t)
+    await init(`${people} ${options}`)
+    const { genesis } = await readClusterDirectory(directory)
+    return briefGenesisLines(genesis).join('\n')
+  }
+  await t.test('with stages', async (t) =>
+    t.match(
+      await summaryOf(t, '--low-risk /test/** --stages'),
+      /fail with it, except under \/test/,
+    ),
+  )
+  await t.test('without', async (t) => t.match(await summaryOf(t, '--pipelines'), 'do not do so'))
 })
 
 const noGrant = { error: { code: 'NO_GRANT' } }
