@@ -21,7 +21,9 @@ async function cs(...words: readonly string[]): Promise<Counted> {
   const calls: string[] = []
   let connections = 0
   const counting: Partial<ConnectOptions> = {
-    nodeCertified: () => void connections++,
+    nodeCertified() {
+      connections += 1
+    },
     tracing: {
       began({ name }) {
         calls.push(name.replace('countersign.v1.', ''))

@@ -67,7 +67,7 @@ export function observeMachine(machine: Machine, observed: Observed): void {
   }
   const check = machine.check.bind(machine)
   machine.check = (command, verify, builds) => {
-    const told = (builds ?? []).map((one) =>
+    const told = [...(builds ?? [])].map((one) =>
       one.id === observed.nodeId ? { ...one, featureLevelMax: build } : one,
     )
     const found = check(command, verify, observed.ignoresMemberLevels ? [] : told)
