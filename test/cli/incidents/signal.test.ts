@@ -160,7 +160,7 @@ await t.test(
       const parsed = parseYaml(text)
       return parsed.kind === 'ok' ? parsed.value : null
     })
-    const [signal, policy, sources, units, autopilot, ...more] = documents
+    const [bake, signal, policy, sources, units, autopilot, ...more] = documents
     const put = (at: string, value: Json = null) =>
       decodeDocument({ action: 'put', path: at, value }).kind
     t.equal(put('/sys/signals/error-rate', signal), 'ok')
@@ -168,6 +168,9 @@ await t.test(
       t.equal(put('/sys/signals/error-rate', { ...(signal as object), ...(part as object) }), 'ok')
     }
     t.equal(put('/sys/policies/payments', policy), 'ok')
+    const { rules } = policy as { readonly rules: readonly object[] }
+    const baking = rules.map((rule) => ({ ...rule, ...(bake as object) }))
+    t.equal(put('/sys/policies/payments', { ...(policy as object), rules: baking }), 'ok')
     t.equal(put('/sys/cluster/autopilot', autopilot), 'ok')
     t.same(more, [])
     t.end()
