@@ -58,8 +58,9 @@ export class Contender {
     const environment = { COUNTERSIGN_LOG_LEVEL: 'warn', ...liftedLimits }
     const running = await launch({ directory, program, environment, readyWithinMs: 120_000 })
     const contender = new Contender(setup, folder, running)
+    if (roundTripMs === 0) return contender
     await moveLeaderFromFirst(running)
-    if (roundTripMs > 0) contender.#links = await openSlowLinks(running, roundTripMs)
+    contender.#links = await openSlowLinks(running, roundTripMs)
     return contender
   }
 
