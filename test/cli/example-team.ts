@@ -14,13 +14,13 @@ export async function exampleTeam(t: Test, { certifies = false } = {}) {
   const status = () => Promise.resolve(lone.machine.status())
   const client = { ...lone, status } as unknown as typeof lone
 
+  const asAlice = { workingDirectory, client, environment: { COUNTERSIGN_AS: 'alice' } }
   /** Runs as alice. `line` is split at its spaces, and `words` are not. */
   const cs = (line: string, ...words: string[]): Promise<Ran> =>
-    run([...line.split(' '), ...words, '--yes'], {
-      workingDirectory,
-      client,
-      environment: { COUNTERSIGN_AS: 'alice' },
-    })
+    run([...line.split(' '), ...words, '--yes'], asAlice)
+  /** Runs at a terminal, where she types `answers`. */
+  const typed = (line: string, answers: readonly string[]): Promise<Ran> =>
+    run(line.split(' '), { ...asAlice, answers })
 
   /** Runs a command that proposes, has bob and carol approve, and returns the id of the change. */
   async function carry(line: string, ...words: string[]): Promise<string> {
@@ -35,5 +35,5 @@ export async function exampleTeam(t: Test, { certifies = false } = {}) {
     writeFileSync(path.join(workingDirectory, name), content)
   }
   const pass = (ms: number) => tick(lone, directory, lone.machine.logTime + ms)
-  return { cs, carry, write, pass, client }
+  return { cs, typed, carry, write, pass, client }
 }

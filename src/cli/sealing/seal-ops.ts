@@ -17,6 +17,7 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import {
   readSecretAs,
+  secretAs,
   secretBytesMax,
   secretTypeOf,
   type SecretType,
@@ -113,7 +114,16 @@ export async function readSecret(
 ): Promise<Uint8Array | Json> {
   if (type === undefined) return readSecretBytes(session, `Secret for ${path}: `, from)
   const bytes = await readSecretBytes(session, `Secret for ${path} (${type}, as JSON): `, from)
-  return readSecretAs(type, path, isBinary(bytes) ? '' : new TextDecoder().decode(bytes))
+  const text = isBinary(bytes) ? '' : new TextDecoder().decode(bytes)
+  const isTyped = (from ?? '-') === '-' && session.environment.stdinIsTerminal
+  if (isTyped) return readSecretAs(type, path, text)
+  // Scripts written for 0.5 replace such a value with a text, so a file or a pipe is never refused.
+  const value = secretAs(type, text)
+  if (value !== undefined) return value
+  session.output.warn(
+    `${escapeLine(path)} is ${type}, and the new secret is not that in JSON, so it becomes a text. Its program may ignore it. To keep the type, give the whole value as JSON.`,
+  )
+  return bytes
 }
 
 async function readSecretBytes(

@@ -94,4 +94,4 @@ export {
   type PasteRow,
   type PasteDoubt,
 } from './paste/plan-paste.js'
-export { readSecretAs, secretTypeOf, type SecretType } from './secrets/keep-type.js'
+export { readSecretAs, secretAs, secretTypeOf, type SecretType } from './secrets/keep-type.js'

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { exampleTeam } from '../example-team.js'
 
-const { cs, carry, write, pass } = await exampleTeam(t, { certifies: true })
+const { cs, typed, carry, write, pass } = await exampleTeam(t, { certifies: true })
 await cs('key new dave')
 await carry(
   'person add dave --group operators --key-file .countersign/people/dave.key-request.json',
@@ -46,12 +46,22 @@ await t.test('the command that a removal prints keeps a list that is sealed whol
   t.strictSame(await opened('/prod/a/'), users('second-word'))
 })
 
-await t.test('anything else is refused, without a word of the secret', async (t) => {
-  for (const file of ['word', 'digits']) {
-    const { exit, stderr } = await cs(`propose ${sealing('/prod/a/', file)}`)
+await t.test('a prompt refuses anything else, without a word of the secret', async (t) => {
+  for (const secret of ['second-word', '20417733']) {
+    const { exit, stderr } = await typed(`propose ${sealing('/prod/a/', '-')}`, [secret])
     t.not(exit, 0)
     t.match(stderr, /is a list or a mapping.*as JSON/s)
+    t.notMatch(stderr, secret)
+  }
+})
+
+await t.test('a script may make it a text, and its author is warned', async (t) => {
+  for (const file of ['word', 'digits']) {
+    const { exit, stdout, stderr } = await cs(`propose ${sealing('/prod/a/', file)}`)
+    t.equal(exit, 0)
+    t.match(stderr, /is a list or a mapping.*becomes a text/s)
     t.notMatch(stderr, /second-word|20417733/)
+    await cs(`withdraw ${/\b[\da-f]{8}\b/.exec(stdout)?.[0] ?? ''}`)
   }
 })
 

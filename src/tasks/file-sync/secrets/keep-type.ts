@@ -27,10 +27,16 @@ function structureOf(value: Json): SecretType | undefined {
   return typeof value === 'object' && value !== null ? 'a mapping' : undefined
 }
 
-/** Double quotes are how an author says that a text is meant. Throws INPUT_INVALID, and never quotes the secret. */
-export function readSecretAs(type: SecretType, path: Path, secret: string): Json {
+/** Returns undefined if the secret is not JSON of that type. Double quotes are how an author says that a text is meant. */
+export function secretAs(type: SecretType, secret: string): Json | undefined {
   const read = readTypedJson(secret)
-  if (read.kind === 'ok' && fits(type, read.value)) return read.value
+  return read.kind === 'ok' && fits(type, read.value) ? read.value : undefined
+}
+
+/** Throws INPUT_INVALID, and never quotes the secret. */
+export function readSecretAs(type: SecretType, path: Path, secret: string): Json {
+  const value = secretAs(type, secret)
+  if (value !== undefined) return value
   throw badInput(
     `${path} is ${type}, and the new secret is not that in JSON.`,
     'Give the whole value as JSON, or import its settings file. If it is to become a text, put it in double quotes.',
