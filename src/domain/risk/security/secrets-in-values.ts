@@ -50,8 +50,11 @@ export function addsSecret(path: Path, value: Json, active?: Json): boolean {
     const part = newPartOf(scalar)
     return part !== '' && mayBeSecret(at, scalar) && (part === scalar || mayBeSecret(at, part))
   }
+  if (fieldsOf(path, after).some(isAdded)) return true
+  // A new scalar has just been checked whole, and a first import has thousands.
+  if (before === undefined && typeof after !== 'object') return false
   // Some names are not on the path of their value, as in a list of `{name, value}`.
-  return fieldsOf(path, after).some(isAdded) || isReported([{ path, before, after }])
+  return isReported([{ path, before, after }])
 }
 
 /** Returns the value with a placeholder for each secret, so that it can be sent for a preview. */
