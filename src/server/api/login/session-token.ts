@@ -3,6 +3,7 @@
  * session is stored, and all that a node has signed end when it is removed.
  */
 import type { LoginReaders } from '../../../core/approval/index.js'
+import { caches } from '../../../base/caches.js'
 import { tryParseJson } from '../../../base/parse-json.js'
 import { membersOf, textOf } from '../../../base/unknown-json.js'
 import { decodePublicKey, pae, verifyStrict, type Signer } from '../../../core/signing/index.js'
@@ -26,15 +27,26 @@ export function signSession(body: SessionBody, nodeKey: Signer): string {
   return `${bytes.toString('base64url')}.${signature.toString('base64url')}`
 }
 
+/** Checking the signature would be a third of the work of every read. The bound counts characters. */
+const verified = caches.bounded<string, { readonly body: SessionBody; readonly key: string }>(
+  1024 * 1024,
+  (_, token) => token.length,
+)
+
 /** `keyOf` returns the key of a node that is a member now. */
 export function openSession(
   token: string,
   keyOf: (node: string) => string | undefined,
 ): SessionBody | undefined {
+  const known = verified.get(token)
+  if (known !== undefined && known.key === keyOf(known.body.node)) return known.body
   const [bytes, signature] = token.split('.').map((part) => Buffer.from(part, 'base64url'))
   if (bytes === undefined || signature === undefined) return undefined
   const body = tryParseJson(bytes.toString())
-  const key = decodePublicKey(keyOf(textOf(membersOf(body)['node'])) ?? '')
-  const isSigned = key.kind === 'ok' && verifyStrict(key.publicKey, signedBytes(bytes), signature)
-  return isSigned ? (body as SessionBody) : undefined
+  const key = keyOf(textOf(membersOf(body)['node'])) ?? ''
+  const decoded = decodePublicKey(key)
+  if (decoded.kind !== 'ok' || !verifyStrict(decoded.publicKey, signedBytes(bytes), signature))
+    return undefined
+  verified.set(token, { body: body as SessionBody, key })
+  return body as SessionBody
 }
