@@ -3,55 +3,29 @@
  * signed. If a change is modified while the user reads it, the user is asked again about the new content.
  */
 import type { Command } from 'commander'
-import { isOfDrill, isOpen, partOf } from '../../core/approval/index.js'
+import { isOfDrill, isOpen } from '../../core/approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
-import {
-  composeAction,
-  composeDecision,
-  composeStage,
-  signAsync,
-  type ActionInput,
-  type Composed,
-  type CountersignClient,
-  type DecisionInput,
-  type SubmitResult,
-} from '../../client/api/index.js'
+import { signAsync, type CountersignClient, type SubmitResult } from '../../client/api/index.js'
 import {
   earlyEndText,
   findSourceFailure,
   meaningOf,
   suspensionText,
   movedSince,
-  plainWords,
   refuseUnread,
-  restoredBase,
   rollbackNeedsText,
-  rollbackWrites,
   endorses,
   shownTrials,
   trialWarning,
-  type RollbackWrites,
-  type ShownDiff,
   type Signatory,
 } from '../../domain/wording/review/index.js'
-import type { AsyncSigner } from '../../core/signing/index.js'
-import { withRevokedImages } from '../../tasks/pipeline-gate/revoked-images.js'
 import {
-  changesAtOnce,
   findChangeIds,
   isDrillFolder,
-  readChange,
-  readUnits,
-  previewMessage,
   refuseProductionChange,
-  deliveredDiff,
-  verifiedDiff,
-  awaitTrials,
   withPrefetched,
-  type Author,
   type OpenChange,
 } from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -72,7 +46,6 @@ import { selectNamed, selectWaiting, type Selection, type Selector } from './sel
 import { checkCodes, codeOption } from './short-codes.js'
 import { insteadOfRollbackLines } from './switch-back.js'
 import {
-  explainClosed,
   explainRefused,
   refuseRollback,
   reportDecisions,
@@ -80,6 +53,9 @@ import {
   type Outcome,
 } from './outcome.js'
 import { thenWait, waitOption, type Awaited, type WaitOptions } from './wait.js'
+import { type Decider, isSkipped, type MessageInput, compose } from './decider.js'
+import { readOne, readAll, readTried } from './read-decided.js'
+import { checkParts, checkAll } from './check-decisions.js'
 
 export interface DecideOptions extends WaitOptions {
   readonly all?: true
@@ -130,16 +106,6 @@ export function define(command: Command, open: OpenSession): void {
     command.option('--all', 'show all routine changes that wait for you, and ask once')
   if (word === 'approve' || word === 'activate') command.option(...waitOption())
   if (remarks[word] !== undefined) command.addHelpText('after', remarks[word])
-}
-
-interface Decider {
-  readonly session: Session
-  readonly client: CountersignClient
-  readonly word: DecisionWord
-  readonly author: Author
-  readonly signer: AsyncSigner
-  /** True if several changes are named for approval. One that colleagues have made active is then no failure. */
-  readonly skipsActive: boolean
 }
 
 export async function decide(
@@ -255,29 +221,6 @@ function repeatTrialWarnings({ output, dirOption }: Session, outcomes: readonly 
       `${output.remarkStyle.yellow(warning)}, and you have approved ${id} all the same. See: countersign show ${id}${dirOption}`,
     )
   }
-}
-
-async function checkParts(
-  { session, word }: Decider,
-  changes: readonly OpenChange[],
-): Promise<void> {
-  if (word !== 'approve' && word !== 'activate') return
-  if (changes.every(({ change }) => partOf(change.changeId) === undefined)) return
-  // Imported lazily, because few decisions are about a retirement or a rename.
-  const { refuseOutdatedParts } = await import('../../tasks/service-lifecycle/outdated-parts.js')
-  const { accessOf } = await import('../access.js')
-  await refuseOutdatedParts(accessOf(session), word, changes)
-}
-
-/** An active emergency is not skipped, because it may still need this person's ratification. */
-function isSkipped(
-  { skipsActive }: Decider,
-  { change }: OpenChange,
-  error?: CountersignError,
-): boolean {
-  if (!skipsActive || change.kind === 'emergency') return false
-  if (error === undefined) return change.state === 'ACTIVE'
-  return error.code === 'NOT_OPEN' && error.details['state'] === 'ACTIVE'
 }
 
 function closedText({ change }: OpenChange): string {
@@ -434,109 +377,6 @@ async function confirmUnchanged(
   }
 }
 
-/** Previews every decision and throws if any would be refused, so that a batch is not signed in part. */
-async function checkAll(
-  decider: Decider,
-  changes: readonly OpenChange[],
-  isGathered: boolean,
-): Promise<void> {
-  const { session, word } = decider
-  const check = async (found: OpenChange) => ({ found, error: await checkOne(decider, found) })
-  const checked = await mapInGroups(changes, check, changesAtOnce)
-  const refused = checked.flatMap(({ found, error }) =>
-    error === null || isSkipped(decider, found, error) || (isGathered && error.code === 'NOT_OPEN')
-      ? []
-      : [{ found, error }],
-  )
-  const [first] = refused
-  if (first === undefined) return
-  if (changes.length === 1) throw first.error
-  const rest = checked.flatMap(({ found: { change }, error }) =>
-    error === null ? [shortId(change.changeId)] : [],
-  )
-  throw new CountersignError(
-    first.error.code,
-    [
-      `Nothing was signed: you cannot ${word} ${refused.length} of these ${changes.length} changes.`,
-      ...refused.map(
-        ({ found: { change }, error }) =>
-          `  ${shortId(change.changeId)} "${escapeLine(change.title)}": ${plainWords(error.message)}`,
-      ),
-    ].join('\n'),
-    {
-      cause: first.error,
-      details: {
-        next:
-          rest.length === 0
-            ? 'See `countersign changes --open`.'
-            : `To sign only the others: countersign ${commandOf(word)} ${rest.join(' ')}${session.dirOption}`,
-      },
-    },
-  )
-}
-
-async function checkOne(
-  { client, word, author, signer }: Decider,
-  found: OpenChange,
-): Promise<CountersignError | null> {
-  // A preview would need a second touch of a hardware key, and the nodes check the real decision anyway.
-  if (signer.mayAskOwner === true) return null
-  const notAfter = await client.notAfter()
-  const input = { ...author, notAfter, change: found.change }
-  // The nodes only check that a rejection has a reason, so a placeholder is enough.
-  const comment = word === 'reject' ? { comment: 'preview' } : {}
-  const [message] = compose(word, { ...input, ...comment })
-  const preview = await previewMessage(client, message, signer)
-  if (preview?.result.kind !== 'refused') return null
-  const error = CountersignError.fromRefusal(preview.result.refusal)
-  return error.code === 'NOT_OPEN' ? explainClosed(word, found, error) : error
-}
-
-function commandOf(word: DecisionWord): string {
-  if (word === 'waive') return 'stage resume'
-  return word === 'pause' || word === 'resume' ? `stage ${word}` : word
-}
-
-async function readOne(
-  { session, client, author, word }: Decider,
-  id: string,
-): Promise<OpenChange> {
-  const showsDiff = !session.output.json
-  const found = await readChange(session, client, id, { asker: author.person, showsDiff })
-  if (word === 'resume' && found.change.waiver !== undefined) {
-    return { ...found, ...(await readUnits(client, found.change)) }
-  }
-  if (word !== 'rollback' || !showsDiff || found.change.wayBack?.state !== 'open') return found
-  const writes = await readRollbackWrites(session, client, found)
-  return { ...found, rollbackWrites: await withRevokedImages(client, writes) }
-}
-
-function readAll(decider: Decider, ids: readonly string[]): Promise<readonly OpenChange[]> {
-  return mapInGroups(ids, (id) => readOne(decider, id), changesAtOnce)
-}
-
-/** The author has waited already, so a trial that takes longer than this is a slow one. */
-const trialWaitMs = 5_000
-
-async function readTried(decider: Decider, ids: readonly string[]): Promise<readonly OpenChange[]> {
-  const { session, client } = decider
-  const read = await readAll(decider, ids)
-  const views = read.map(({ change }) => change)
-  const latest = new Set(
-    await awaitTrials(client, views, {
-      waitMs: trialWaitMs,
-      onWait: (line) => {
-        session.output.progress(line)
-      },
-    }),
-  )
-  return mapInGroups(
-    read,
-    async (found) => (latest.has(found.change) ? found : readOne(decider, found.change.changeId)),
-    changesAtOnce,
-  )
-}
-
 async function show(
   { session, author, word }: Decider,
   changes: readonly OpenChange[],
@@ -559,70 +399,4 @@ async function show(
   output.note(notes)
   const asserts = first?.opened.body.asserts ?? []
   output.note(await signingLines(session, { ...signatory, asserts }, only))
-}
-
-type MessageInput = Omit<DecisionInput, 'decision'>
-
-/** Returns the message of a decision, and the call of the client that takes it. */
-function compose(
-  word: DecisionWord,
-  input: MessageInput,
-): readonly [Composed<{ readonly keyId: string }>, 'decide' | 'stage' | ActionInput['action']] {
-  switch (word) {
-    case 'approve':
-    case 'reject':
-    case 'revoke':
-    case 'ratify':
-      return [composeDecision({ ...input, decision: word }), 'decide']
-    case 'withdraw':
-    case 'activate':
-    case 'rollback':
-      return [composeAction({ ...input, action: word }), word]
-    case 'pause':
-    case 'resume':
-    case 'waive':
-      return [composeStage({ ...input, action: word }), 'stage']
-  }
-}
-
-async function readRollbackWrites(
-  session: Session,
-  client: CountersignClient,
-  { change, reviewed, writers }: OpenChange,
-): Promise<RollbackWrites> {
-  const { body, rollbackDiff: planned } = reviewed
-  const writesOf = async (diff: readonly ShownDiff[]): Promise<RollbackWrites> => {
-    const writes = rollbackWrites({ change, body, diff, planned })
-    return { ...writes, items: await deliveredDiff(session, writes.items) }
-  }
-  if (planned.length > 0) return writesOf(reviewed.diff)
-  const restored = restoredBase({ change, body })
-  const base = new Map(restored.map(({ path, modRevision }) => [path, modRevision]))
-  const diff: ShownDiff[] = []
-  for (const item of await verifiedDiff(session, {
-    diff: reviewed.diff,
-    base: restored,
-    writers,
-  })) {
-    diff.push(
-      item.unverified === undefined
-        ? item
-        : await claimedAt(client, item, base.get(item.path) ?? 0),
-    )
-  }
-  return writesOf(diff)
-}
-
-/** Falls back to the node's unverified history for display. The rollback writes the same values either way. */
-async function claimedAt(
-  client: CountersignClient,
-  item: ShownDiff,
-  modRevision: number,
-): Promise<ShownDiff> {
-  const rows = await client
-    .history(item.path, { limit: 1, before: modRevision + 1 })
-    .catch(() => undefined)
-  const [row] = rows?.value ?? []
-  if (row === undefined || row.content.kind === 'deleted') return item
-  return { ...item, modRevision: row.modRevision, before: row.content }
 }
