@@ -61,6 +61,11 @@ export class Caller {
     this.#stream?.retire()
   }
 
+  /** Later calls get a new stream, which has the token of that time. */
+  retireStream(): void {
+    this.#stream?.retire()
+  }
+
   /** Returns the stream for the next call, or null if the call must be sent separately. */
   #streamAt(nowMs: number): CallStream | null {
     this.#callsInRow = nowMs - this.#lastCallMs <= quietMs ? this.#callsInRow + 1 : 1

@@ -119,7 +119,8 @@ export class Connections {
       const readAs = await this.#options.readAsIfPrivate?.()
       if (readAs === undefined) return false
       this.#tokens = new ReadTokens(readAs)
-      for (const [address, client] of this.#clients) this.drop(address, client)
+      // The channels stay, because other calls may be under way on them.
+      for (const client of this.#clients.values()) this.#callers.get(client)?.retireStream()
       return true
     })())
   }
@@ -235,8 +236,11 @@ export class Connections {
 
   #open(address: string, counting: Interceptor): Client {
     const { host } = splitAddress(address)
-    const signing = this.#tokens ? [authorizing(this.#tokens, address, this.#tokenClocks)] : []
-    const options: ClientOptions = { ...channelOptions, interceptors: [...signing, counting] }
+    const signing: Interceptor = (call, nextCall) =>
+      this.#tokens === undefined
+        ? new InterceptingCall(nextCall(call))
+        : authorizing(this.#tokens, address, this.#tokenClocks)(call, nextCall)
+    const options: ClientOptions = { ...channelOptions, interceptors: [signing, counting] }
     if (this.#options.plaintext === true) {
       if (!isLoopback(host)) {
         throw new CountersignError(

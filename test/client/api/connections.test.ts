@@ -4,6 +4,7 @@ import t from 'tap'
 import { attempt, lost as lostAt } from '../../../src/client/api/attempt.js'
 import { contactOf } from '../../../src/client/replica/index.js'
 import { Connections } from '../../../src/client/api/connections.js'
+import { generateSigner } from '../../../src/core/signing/key-file.js'
 import { silentListener } from './silent-listener.js'
 
 await t.test(
@@ -98,4 +99,23 @@ await t.test('a certificate that only misses the date is no sign of a cut-off', 
     'ECONNREFUSED',
   ]
   t.same(await Promise.all(details.map(reachWith)), [true, true, false, false])
+})
+
+await t.test('a call that is under way outlasts the opening of a key', async (t) => {
+  const { address, dialled } = await silentListener(t)
+  const readAs = { clusterId: 'ab'.repeat(32), person: 'alice', signer: generateSigner() }
+  const connections = new Connections({
+    plaintext: true,
+    readAsIfPrivate: () => Promise.resolve(readAs),
+  })
+  t.teardown(() => connections.close())
+  const client = connections.to(address)
+  const over = new AbortController()
+  const options = { address, deadlineMs: 60_000, signal: over.signal }
+  const call = attempt(client, '/a/b', Buffer.alloc(0), options)
+  await dialled
+  t.ok(await connections.identify())
+  t.equal(connections.to(address), client)
+  over.abort()
+  t.match(await call, { error: { error: { message: /Cancelled on client/ } } })
 })
