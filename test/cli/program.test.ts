@@ -193,6 +193,7 @@ await t.test('without a leader the next step is one that a person can take', asy
       get: fail,
       getChange: fail,
       listChanges: fail,
+      notAfter: fail,
       close: () => undefined,
     } as never
     return (await run([...line.split(' '), '--dir', 'leaderless'], { ...here, client })).stderr

@@ -13,8 +13,8 @@ export interface TerminalOptions {
   readonly environment?: Readonly<Record<string, string>>
   /** Replaces the network client. */
   readonly client?: CountersignClient
-  /** Makes the real client connect without TLS. */
   readonly connectOptions?: Partial<ConnectOptions>
+  /** Makes the real client connect without TLS. */
   readonly plaintext?: true
   /** The lines that the user types, in order. If given, stdin is a terminal. A function runs while the prompt waits. */
   readonly answers?: readonly (string | (() => Promise<string>))[]

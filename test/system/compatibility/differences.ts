@@ -49,4 +49,9 @@ export const differences: readonly Difference[] = [
     tests: { 'docs/reference/commands.md describes every command': [125] },
     notComparable: "It looks for this build's commands in the release's manual.",
   },
+  {
+    file: 'test/cli/program.test.ts',
+    tests: { 'without a leader the next step is one that a person can take': [0] },
+    notComparable: 'Its stand-in for the client lacks `notAfter`, which `approve` now calls first.',
+  },
 ]
