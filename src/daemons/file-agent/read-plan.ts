@@ -76,7 +76,7 @@ export const templatesOf = ({ files, serve }: Pick<Plan, 'files' | 'serve'>): re
 
 export function readModeOf(plan: Plan): ReadMode {
   const { service, identities, files, serve } = plan
-  const ofFiles = files.flatMap(({ template }) => template.reads)
+  const ofFiles = files.map(({ template }) => template)
   const inputs = [
     ...templatesOf(plan).flatMap((template) => template.inputs),
     ...(serve ? liveInputsIn(serve, ofFiles) : []),
@@ -204,7 +204,12 @@ export async function readPlan(file: string, { forTrials = false } = {}): Promis
       template:
         'file' in source
           ? parseTemplate(await readTemplate(source.file), source.name, to)
-          : wholeFile({ ...source, to, allowEmpty }),
+          : wholeFile({
+              ...source,
+              to,
+              allowEmpty,
+              hasPort: serve !== undefined && source.from.endsWith('/'),
+            }),
       ...(mode !== undefined && { mode }),
     })),
   )

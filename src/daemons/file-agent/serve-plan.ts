@@ -42,10 +42,14 @@ export function readServe(fields: Fields, folder: string): ServePlan {
 /** Returns what reaches the program without a reload: all that is served, or at least the flags, unless a file has it too. */
 export function liveInputsIn(
   { prefixes }: ServePlan,
-  ofFiles: readonly string[],
+  ofFiles: readonly Template[],
 ): readonly FileInput[] {
   const isLive = (place: string): boolean =>
-    !ofFiles.some((read) => isAtOrBelow(read, place) || isAtOrBelow(place, read))
+    ofFiles.every(
+      ({ reads, leftOut = [] }) =>
+        leftOut.includes(place) ||
+        !reads.some((read) => isAtOrBelow(read, place) || isAtOrBelow(place, read)),
+    )
   return liveInputsOf(
     prefixes.flatMap((prefix) =>
       isLive(prefix) ? prefix : flagFoldersOf([prefix]).filter(isLive),

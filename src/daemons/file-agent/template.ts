@@ -35,6 +35,8 @@ import { split, type Tag } from './template-tags.js'
 export interface Template<Content = string | Uint8Array> {
   /** The paths and prefixes (ending in "/") that the template reads. */
   readonly reads: readonly string[]
+  /** The folders below those that it does not show. */
+  readonly leftOut?: readonly string[]
   /** What it demands of them, for the review of a change. */
   readonly inputs: readonly FileInput[]
   /**

@@ -3,6 +3,7 @@ import { isLayoutPath, listOfPart, pathOfName, placesOf } from '../../core/appro
 import { failure } from '../../base/failures.js'
 import { covers } from '../../base/prefixes.js'
 import { sealedIn } from '../../client/api/secrets/sealed-mark.js'
+import { besidePort, flagFoldersOf } from '../../domain/flags/index.js'
 import type { FindingPlace } from '../../domain/wording/review/index.js'
 import {
   formatOf,
@@ -12,7 +13,7 @@ import {
   writeSettings,
   type SettingsFormat,
 } from '../../domain/formats/index.js'
-import { deliver, Undeliverable } from '../../domain/formats/settings/deliver.js'
+import { deliver, settingsIn, Undeliverable } from '../../domain/formats/settings/deliver.js'
 import { joinedTreeOf } from '../../domain/formats/settings/several-prefixes.js'
 import type { Values } from './template-scope.js'
 import type { Template } from './template.js'
@@ -26,31 +27,35 @@ export interface WholeFile {
   /** If undefined, a string is written as it is, and anything else in the format of the extension of `to`. */
   readonly format: SettingsFormat | undefined
   readonly allowEmpty: boolean
+  /** True if `from` is a prefix and the plan has a local port. The program then takes its flags from there. */
+  readonly hasPort?: boolean
 }
 
 export function wholeFile(file: WholeFile): Template {
-  const { from, shared } = file
+  const { from, shared, hasPort = false } = file
   const mayMean = from.endsWith('/') ? [] : [`${from}/`]
   const render: Template['render'] = (values, _warn, secrets) => {
-    refuseUnset(file, values)
+    refuseUnset(file, settingsIn(file, values))
     const isBinary = secrets?.get(from)?.kind === 'binary'
     const as = isBinary ? (file.format ?? 'text') : formatFor(file, values)
-    return deliver({ from, shared, as, file: file.to }, values, secrets)
+    return deliver({ from, shared, as, file: file.to, hasPort }, values, secrets)
   }
+  const form = file.format ?? `text-or-${formatOf(file.to) ?? 'text'}`
   return {
     reads: placesOf(file),
+    ...(hasPort && { leftOut: flagFoldersOf(placesOf(file)) }),
     inputs: [
       {
         from,
         ...(shared && { shared }),
-        as: file.format ?? `text-or-${formatOf(file.to) ?? 'text'}`,
+        as: hasPort ? form + besidePort : form,
         isOptional: file.allowEmpty,
       },
     ],
     mayMean,
     laidOut: placesOf(file),
     render,
-    locateLines: (values) => locateLines(file, values),
+    locateLines: (values) => locateLines(file, settingsIn(file, values)),
   }
 }
 

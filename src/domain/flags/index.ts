@@ -10,7 +10,13 @@ export {
 export { flagsFolder, hasVariants, publicFlagsFolder } from './flag.js'
 export type { Rule, Targeted } from './flag.js'
 export { joinFolder, type KnownValues } from './folder.js'
-export { flagFoldersOf, isLiveInput, liveInputsOf, livePlacesOf } from './live-places.js'
+export {
+  besidePort,
+  flagFoldersOf,
+  isLiveInput,
+  liveInputsOf,
+  livePlacesOf,
+} from './live-places.js'
 export { findMalformed, foldersAround, type MalformedFlag } from './malformed.js'
 export {
   flagKeyOf,

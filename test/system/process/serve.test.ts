@@ -185,7 +185,10 @@ await t.test('a sidecar loses its only flag when that is rolled back', async (t)
 })
 
 await t.test('beside files, the port has what the service has loaded', async (t) => {
-  const files = [{ from: '/prod/shop/POOL', to: 'pool.txt' }]
+  const files = [
+    { from: '/prod/shop/POOL', to: 'pool.txt' },
+    { from: '/prod/shop/', to: 'shop.json' },
+  ]
   const reload = ['sh', '-c', 'cat pool.txt >>reloads; ! grep -q 3 pool.txt']
   writeFileSync(
     beside('work', 'files.json'),
@@ -196,6 +199,7 @@ await t.test('beside files, the port has what the service has loaded', async (t)
   await carry(mode('e'))
   await untilServed('flags/mode', 'e')
   t.equal(readFileSync(beside('work', 'reloads'), 'utf8'), '2', 'a flag needs no reload')
+  t.notMatch(readFileSync(beside('work', 'shop.json'), 'utf8'), 'flags', 'and is in no file')
   await carry('--set=/prod/shop/POOL=3')
   await agent.printed('RELOAD_FAILED')
   await carry(mode('f'))

@@ -67,6 +67,8 @@ export interface FileReading {
   readonly file?: string
   /** The name of a ConfigMap. */
   readonly name?: string | undefined
+  /** True if the program gets its flags from a local port, so that the file of a prefix leaves them out. */
+  readonly hasPort?: boolean
 }
 
 export type Reading = EnvironmentReading | FileReading
@@ -125,7 +127,7 @@ function attempt(
     if (reading.as === 'environment') return environmentOf(reading, values)
     return fileOf(
       reading,
-      values,
+      settingsIn(reading, values),
       own.map(([path]) => path),
     )
   } catch (thrown) {
@@ -198,15 +200,20 @@ export function startBytesOf(
   return texts.reduce((sum, text) => sum + Buffer.byteLength(text) + bytesPerText, 0)
 }
 
-function withoutFlags(prefixes: readonly string[], values: Values): Values {
-  const folders = flagFoldersOf(prefixes)
+/** Returns the values without the flags, if a local port serves those. */
+export function settingsIn(
+  reading: Pick<Reading, 'from' | 'shared' | 'hasPort'>,
+  values: Values,
+): Values {
+  if (reading.hasPort !== true) return values
+  const folders = flagFoldersOf(placesOf(reading))
   return new Map([...values].filter(([path]) => !covers(folders, path)))
 }
 
 function environmentOf(reading: EnvironmentReading, values: Values): Environment {
   const { allowed = [], inherited = [], command = [], systemBytesMax } = reading
   const environment = new Map(inherited)
-  const settings = reading.hasPort === true ? withoutFlags(placesOf(reading), values) : values
+  const settings = settingsIn(reading, values)
   // The port serves all values as one tree, so the flags must fit into it too.
   if (reading.hasPort === true) joinedTreeOf(placesOf(reading), values)
   for (const { name, text, place } of placedVariablesOf(

@@ -147,6 +147,16 @@ await t.test('values are tried as the service reads them', async (t) => {
   t.match(await env.said({ set: { '/prod/shop/db_host': null } }), `${stops}Nothing would be set`)
 })
 
+await t.test('a file beside a local port need not take the flags', async (t) => {
+  const [alone, beside] = [
+    cluster(files('/prod/shop/', 'text-or-toml')),
+    cluster(files('/prod/shop/', 'text-or-toml-beside-port')),
+  ]
+  t.match(await alone.said(put({ 'flags/a': null })), stops)
+  t.equal(await beside.said(put({ 'flags/a': null })), '')
+  t.match(await beside.said(put({ a: null })), stops)
+})
+
 await t.test('a change is also tried after the ends that are pending', async (t) => {
   const { harness, carry, said, rated } = cluster(exec, {}, 16)
   carry(put({ mode: 'a' }))

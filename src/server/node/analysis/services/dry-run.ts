@@ -22,14 +22,12 @@ import type { ChangeScene, ReadFilter } from '../../../../domain/queries/index.j
 import type { Json } from '../../../../core/signing/index.js'
 import type { EntryContent } from '../../../../core/state-machine/index.js'
 import { checkClashes, type ChangedValues, type Switch, type Values } from './clashes.js'
+import { besidePort } from '../../../../domain/flags/index.js'
 import type { Cause } from './faults.js'
 import { flatWeightOf, type Contents } from './stored-values.js'
 
-/** The environment of a program that gets its flags from a local port. */
-export const environmentBesidePort = 'environment-beside-port'
-
 interface Demand {
-  /** `as` may also be `environment`, or {@link environmentBesidePort}. */
+  /** `as` may also be `environment`, and may end in {@link besidePort}. */
   readonly input: FileInput
   readonly allowed: readonly string[]
 }
@@ -168,13 +166,11 @@ function findFault(
   const { from, shared } = input
   const value = values.get(from)
   if (value === undefined && !from.endsWith('/')) return undefined
-  const isText = input.as.startsWith('text-or-') && typeof value === 'string'
-  const name = isText ? 'text' : input.as.replace(/^text-or-/, '')
-  const hasPort = name === environmentBesidePort
-  const as =
-    name === 'environment' || hasPort
-      ? 'environment'
-      : settingsFormats.find((format) => format === name)
+  const hasPort = input.as.endsWith(besidePort)
+  const form = hasPort ? input.as.slice(0, -besidePort.length) : input.as
+  const isText = form.startsWith('text-or-') && typeof value === 'string'
+  const name = isText ? 'text' : form.replace(/^text-or-/, '')
+  const as = name === 'environment' ? name : settingsFormats.find((format) => format === name)
   if (as === undefined) {
     const misfit = value === undefined ? undefined : findTagMisfit(input, value)
     if (misfit === undefined) return undefined
@@ -182,7 +178,7 @@ function findFault(
     return { paths: [from], why, advice: 'Change the value, or first change the template.' }
   }
   const fault = findUndeliverable(
-    as === 'environment' ? { from, shared, as, allowed, hasPort } : { from, shared, as },
+    as === 'environment' ? { from, shared, as, allowed, hasPort } : { from, shared, as, hasPort },
     withStandIns(values),
   )
   if (fault === null) return undefined
