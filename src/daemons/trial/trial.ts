@@ -12,6 +12,8 @@ import { withSecretStandIns, type SecretStandIns } from './stand-ins/index.js'
 import { triedLines } from './tried-lines.js'
 import { cannotTell, verdictOn, type Comparison, type Verdict } from './verdict.js'
 
+const onlySecrets = 'only sealed values change, and a trial opens no secret'
+
 export interface TrialResult extends Verdict {
   /** Sentences on what was tried, and what was not. */
   readonly remarks: readonly string[]
@@ -69,6 +71,7 @@ export class Trial {
     const proposed = await this.#run(rendering, 'start', (clause) => {
       progress(`${program.service} is not healthy yet with ${subject}: ${clause}`)
     })
+    const newSecrets = secrets.filter((at) => !isSecretIn(this.#values, at))
     const verdict = await this.#compare({
       program,
       subject,
@@ -76,11 +79,14 @@ export class Trial {
       written,
       proposed,
       values: [this.#values, values],
-      newSecrets: secrets.filter((at) => !isSecretIn(this.#values, at)),
+      newSecrets,
     })
     const remarks = triedLines(program, proposed, { count, untried: secrets })
-    if (uncompared !== undefined && verdict.outcome === 'pass')
-      return { ...this.#unseen(uncompared), remarks }
+    // A secret of another length gets another stand-in, whose start says nothing about the secret.
+    const isRotation = secrets.length === written.length && newSecrets.length === 0
+    const unseen = uncompared ?? (isRotation ? onlySecrets : undefined)
+    if (unseen !== undefined && verdict.outcome === 'pass')
+      return { ...this.#unseen(unseen), remarks }
     if (hidden === undefined) return { ...verdict, remarks }
     return {
       ...(verdict.outcome === 'pass' ? this.#unseen(why) : cannotTell(why, verdict.findings)),
@@ -126,11 +132,7 @@ export class Trial {
 
   #unchanged(subject: string, secrets: readonly string[]): TrialResult {
     const { service } = this.#options.program
-    if (secrets.length > 0)
-      return {
-        ...this.#unseen('only sealed values change, and a trial opens no secret'),
-        remarks: [],
-      }
+    if (secrets.length > 0) return { ...this.#unseen(onlySecrets), remarks: [] }
     const sentence = `Nothing was run, because this program of ${service} gets the same with ${subject} as today.`
     return { outcome: 'pass', sentence, findings: [], remarks: [] }
   }

@@ -175,6 +175,8 @@ await t.test(
       PASSWORD: markSealed({ ciphertext, keyReference: 'kms/shop' }),
     })
     t.match(await tried(having('AAAA'), having('BBBB')), { outcome: 'inconclusive', runs: 0 })
+    const longer = having(btoa(`\n--- \n${'B'.repeat(80)}`))
+    t.match(await tried(having('AAAA'), longer), { outcome: 'inconclusive' }, 'whatever its length')
     t.match(await tried(having('AAAA'), having('BBBB'), true), {
       outcome: 'pass',
       sentence: /^Not tried/,
