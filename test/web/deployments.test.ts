@@ -37,7 +37,7 @@ await t.test(
     ])
     const waiting = deploy('checkout:7.0.0', 'prod/checkout', ['bob'])
     const { page, node, complaints } = await pageHarnessOf(t, harness, '/deployments')
-    await shows(page, 'Waiting for approval', ['Deploy checkout:7.0.0 to prod/checkout'])
+    await shows(page, 'Waiting changes', ['Deploy checkout:7.0.0 to prod/checkout'])
     await shows(page, 'Deployments', [good.artifact, staged.artifact, bad.artifact])
     const rows = page.getByRole('table', { name: 'Deployments' }).locator('tbody tr')
     t.match(await rows.allInnerTexts(), [

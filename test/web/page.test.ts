@@ -50,7 +50,7 @@ await t.test('nodes, the log, and changes with who has signed', async (t) => {
   const { page, complaints } = await pageHarness(t, { changes: [open, done] })
   await picture(page, 'wide-light')
   t.equal(await page.title(), 'example – node-1')
-  const waiting = page.getByRole('table', { name: 'Waiting for approval' })
+  const waiting = page.getByRole('table', { name: 'Waiting changes' })
   t.match(await waiting.innerText(), /Raise the daily limit[^]*bob\s+approvers\s+approvers/)
   const recent = page.getByRole('table', { name: 'Recently decided' })
   t.match(
@@ -287,7 +287,7 @@ await t.test('each column that the style sheet names by its title exists', async
   t.ok(titles.length > 0)
   const shown = new Set<string | null>()
   for (const [view, table] of [
-    ['Overview', 'Waiting for approval'],
+    ['Overview', 'Waiting changes'],
     ['Nodes', 'Nodes'],
   ] as const) {
     await follow(page, view)

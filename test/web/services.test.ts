@@ -52,8 +52,8 @@ await t.test('a linked deployment is one row wherever it waits', async (t) => {
   ])
   for (const [view, label] of [
     ['changes', 'Changes'],
-    ['deployments', 'Waiting for approval'],
-    ['', 'Waiting for approval'],
+    ['deployments', 'Waiting changes'],
+    ['', 'Waiting changes'],
   ] as const) {
     await go(page, `/${view}`)
     const rows = main

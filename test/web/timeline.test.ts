@@ -189,7 +189,7 @@ await t.test('what waits for the user stands above rollbacks and freezes', async
   const { page } = await night(t, '/')
   const top = async (role: 'list' | 'heading', name: string): Promise<number> =>
     (await page.getByRole(role, { name }).boundingBox())!.y
-  t.ok((await top('heading', 'Waiting for approval')) < (await top('list', 'Rollbacks')))
+  t.ok((await top('heading', 'Waiting changes')) < (await top('list', 'Rollbacks')))
   await openKey(page, oncall)
   await page.getByText('This browser signs as dave').waitFor()
   await page.getByRole('link', { name: 'Overview' }).click()

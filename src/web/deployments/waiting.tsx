@@ -1,4 +1,4 @@
-/** The deployments that wait for approval. One that cannot wait leads to its emergency copy, if a rule allows that. */
+/** The deployments that wait for approvals or for their time. One that cannot wait leads to its emergency copy, if a rule allows that. */
 import { readPolicies } from '../../client/api/in-browser.js'
 import {
   hasEmergencyRule,
@@ -28,9 +28,9 @@ export function Waiting({
     !paths.every((path) => urgent.has(path)) &&
     paths.every((path) => governed !== undefined && hasEmergencyRule(governed, path))
   return (
-    <Panel title="Waiting for approval" actions={more !== null && <a href={more}>See all</a>}>
+    <Panel title="Waiting changes" actions={more !== null && <a href={more}>See all</a>}>
       <ChangeTable
-        label="Waiting for approval"
+        label="Waiting changes"
         changes={changes}
         time={opened}
         marks={(change) =>

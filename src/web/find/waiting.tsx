@@ -103,7 +103,7 @@ export function WaitingForOthers({ list, isAll }: ListProps) {
 
 /** Stands for both lists while no key is open. */
 export function WaitingForAnybody({ list, isAll }: ListProps) {
-  const title = 'Waiting for approval'
+  const title = 'Waiting changes'
   return (
     <Panel
       title={title}
