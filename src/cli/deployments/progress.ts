@@ -51,7 +51,7 @@ export class Progress {
     for (const decision of decisions.filter(({ index }) => index > this.#decided)) {
       const comment = commentLine(decision)
       const why = comment === undefined ? '' : `: "${comment}"`
-      this.#event(`${decision.person} ${decisionWords[decision.decision]}${why}`)
+      this.#event(`${decision.person} ${decisionWords[decision.decision]}${why}`, decision.at)
       this.#decided = decision.index
     }
     if (!isOpen(state)) return
@@ -93,7 +93,8 @@ export class Progress {
     this.#event(`Still waiting after ${waited}. ${why}`)
   }
 
-  #event(text: string): void {
-    this.say(`${this.#log.remarkStyle.dim(timeText(this.#nowMs()))}  ${escapeLine(text)}`)
+  /** `atMs` is when it happened. A job that runs again also reports what happened before it began. */
+  #event(text: string, atMs = this.#nowMs()): void {
+    this.say(`${this.#log.remarkStyle.dim(timeText(atMs))}  ${escapeLine(text)}`)
   }
 }
