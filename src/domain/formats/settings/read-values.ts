@@ -11,7 +11,7 @@ import { readJson } from './read-json.js'
 import type { EmptySection, LineSetting, ReadLines } from './line-setting.js'
 import { lineReaders } from './read-lines.js'
 import { readYaml } from './read-yaml.js'
-import { ParseError, Plain, plainWord, type RawValue } from './raw-value.js'
+import { isRawMap, ParseError, Plain, plainWord, type RawValue } from './raw-value.js'
 import { setMember } from './spelling.js'
 
 export interface Reading {
@@ -45,7 +45,8 @@ export async function readValues(
   const text = format === 'text' ? exactTextOf(bytes, shown) : textOf(bytes, shown)
   const fence = format === 'text' && !/^\.(md|markdown)$/i.test(ending) && findOpeningFence(text)
   if (fence) warningsOf(shown, reading)(fence.line, fence.why)
-  return readValuesText(text, format, shown, reading)
+  const isAssumed = given === undefined && formatOf(file) === undefined
+  return readValuesText(text, format, shown, reading, isAssumed)
 }
 
 const warningsOf =
@@ -53,12 +54,13 @@ const warningsOf =
   (line, why) =>
     warn?.(`${shown}, line ${line}: ${why}`)
 
-/** Errors and warnings name the text as `shown`, with their line. */
+/** Errors and warnings name the text as `shown`, with their line. `isAssumed` means that nobody has chosen the format. */
 export function readValuesText(
   text: string,
   format: SettingsFormat,
   shown: string,
   reading: Reading,
+  isAssumed = false,
 ): RawValue {
   try {
     return parseValues(text, format, warningsOf(shown, reading), reading.keepsEmptySections)
@@ -67,9 +69,29 @@ export function readValuesText(
     const where = error.line === undefined ? shown : `${shown}, line ${error.line}`
     throw badInput(
       `${where}: ${error.message}.`,
-      'docs/guides/files.md says how files are read. `import --format text` stores a file as it is.',
+      isAssumed
+        ? `The file has no extension, so it was read as ${format}. ${otherFormatsText(text)}`
+        : 'docs/guides/files.md says how files are read. `import --format text` stores a file as it is.',
     )
   }
+}
+
+/** Only names the formats. They can give one text different values, so people choose. */
+function otherFormatsText(text: string): string {
+  const fits = (format: SettingsFormat): boolean => {
+    try {
+      return isRawMap(parseAs(text, format))
+    } catch (error) {
+      if (error instanceof ParseError) return false
+      throw error
+    }
+  }
+  const strict = (['ini', 'toml', 'json', 'yaml'] as const).filter(fits)
+  // Nearly any text parses as properties.
+  const fitting = strict.length > 0 ? strict : (['properties'] as const).filter(fits)
+  return fitting.length === 0
+    ? `Name another with --format: ${settingsFormats.join(', ')}.`
+    : `It parses with ${fitting.map((format) => `--format ${format}`).join(' or ')}. Name the format that it is written in.`
 }
 
 type Warn = (line: number, why: string) => void

@@ -79,6 +79,29 @@ void t.test('standard input needs a format and has the limit of a file', async (
   await t.rejects(readValues('-', 'text', piped('a'.repeat(2 ** 20 + 1))), /larger than/)
 })
 
+void t.test('an error says which format was assumed, and which others fit', async (t) => {
+  const file = path.join(t.testdir(), 'config')
+  for (const [text, advice] of [
+    ['[server]\nhosts = 0.0.0.0:5232\n', /It parses with --format ini\./],
+    ['[server]\nport = 80\n', /It parses with --format ini or --format toml\./],
+    [
+      'server:\n  hosts: [a, b]\n  tls:\n    - a: 1\n    - a: 2\n',
+      /It parses with --format ini or --format yaml\./,
+    ],
+    ['port 80\n', /It parses with --format properties\./],
+    ['A=1\nA=2\n', /Name another with --format: json, /],
+  ] as const) {
+    await writeFile(file, text)
+    const next = new RegExp(`has no extension, so it was read as env\\. ${advice.source}`)
+    await t.rejects(readValues(file), { code: 'INPUT_INVALID', details: { next } }, text)
+  }
+  await t.rejects(
+    readValues(file, 'env'),
+    { code: 'INPUT_INVALID', details: { next: /^docs/ } },
+    'it was named',
+  )
+})
+
 void t.test('INI values continue as in configparser, and a name may stand alone', (t) => {
   const text = '[job:a]\nb =\n  x:1\n# c\n\n  y ; z\n\nskip-it\n[c]\n  d = 1\n  e = 2\n   3\n'
   t.strictSame(read('ini', text), {
