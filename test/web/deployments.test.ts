@@ -103,7 +103,7 @@ await t.test(
         [deploymentPath(deployment)]: deploymentValue(deployment),
       })
     }
-    const slow = propose(fieldsFor('shop:1.4', 'prod/shop'))
+    const slow = propose(fieldsFor('shop:1.4.1', 'prod/shop'))
     propose(fieldsFor('shop:1.5', 'prod/shop'), ['bob', 'carol'])
     for (const name of ['bob', 'carol']) harness.approve(name, slow)
     propose(fieldsFor('till:1', 'prod/till'), ['bob', 'carol'])
@@ -122,9 +122,14 @@ await t.test(
     const rows = page.getByRole('table', { name: 'Current versions' }).locator('tbody tr')
     await rows.getByText('till:2').waitFor()
     t.match(await rows.allInnerTexts(), [
-      /prod\/shop.*shop:1\.4.*but overtaken by shop:1\.5/s,
+      /prod\/shop\s+registry\.example\/shop:1\.5.*active\s*$/s,
+      new RegExp(
+        `prod/shop.*shop:1\\.4\\.1.*but overtaken by shop:1\\.5 sha256:${hashOf('shop:1.5').slice(0, 12)}`,
+        's',
+      ),
       /prod\/till.*till:2.*emergency, not ratified/s,
     ])
+    await page.getByText('Check what runs there').waitFor()
     t.match(await page.getByRole('heading', { level: 2 }).allInnerTexts(), [
       /Current/,
       /Waiting/,
@@ -133,3 +138,38 @@ await t.test(
     await checkEveryScreen(t, page, 'current-versions')
   },
 )
+
+await t.test('a hotfix stays current, unless what waited is known to be newer', async (t) => {
+  const { harness, propose, fieldsOf } = busyHarness()
+  const rules = breakGlass.rules.map((rule) => ({ ...rule, paths: ['/deployments/**'] }))
+  const set = { '/sys/policies/hotfixes': json({ ...breakGlass, rules }) }
+  harness.carry({ by: 'alice', kind: 'policy', set }, ['bob', 'carol'])
+  const fieldsFor = (author: string, artifact: string, target: string, build: string) => {
+    const deployment = { artifact, target, digest: `sha256:${hashOf(build)}` }
+    return fieldsOf(author, `${author}: ${build} to ${target}`, {
+      [deploymentPath(deployment)]: deploymentValue(deployment),
+    })
+  }
+  for (const [target, waited, hurried] of [
+    ['prod/cart', 'cart', 'cart'],
+    ['prod/shop', 'shop:1.5', 'shop:1.4'],
+  ] as const) {
+    const slow = propose(fieldsFor('dave', waited, target, 'slow'))
+    propose(fieldsFor('dave', hurried, target, 'fast'))
+    const hotfix = { ...emergency({}), ...fieldsFor('alice', hurried, target, 'fast') }
+    harness.approve('bob', harness.propose(hotfix).changeId)
+    for (const name of ['bob', 'carol']) harness.approve(name, slow)
+  }
+  const { page } = await pageHarnessOf(t, harness, '/deployments')
+  const rows = page.getByRole('table', { name: 'Current versions' }).locator('tbody tr')
+  await rows.getByText('shop:1.5').waitFor()
+  const [slow, fast] = ['slow', 'fast'].map((build) => `sha256:${hashOf(build).slice(0, 12)}`)
+  const texts = await rows.allInnerTexts()
+  t.equal(texts.length, 3)
+  t.match(texts, [
+    new RegExp(`${fast}.*emergency`, 's'),
+    new RegExp(`${slow}.*overtaken by cart ${fast}`, 's'),
+    /shop:1\.5.*active\s*$/s,
+  ])
+  await checkEveryScreen(t, page, 'overtaken-by-hotfix')
+})

@@ -18,9 +18,12 @@ import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { Reasons } from '../../client/changes/index.js'
 import {
+  currentAmong,
   emergencyText,
   groupWaiting,
   linkedPlace,
+  overtakenWarning,
+  overtakerName,
   withReason,
   type Emergency,
   type MarkedDeployment,
@@ -67,7 +70,7 @@ export function define(command: Command, open: OpenSession): void {
               ]
             : table(
                 head,
-                deployments.map((each) => rowOf(each, output.style)),
+                deployments.map((each) => rowOf(each, deployments, output.style)),
               )),
           runningLines(running, output.style),
         ],
@@ -79,6 +82,8 @@ export function define(command: Command, open: OpenSession): void {
             ? 'The node has not said what runs. To see why: countersign services'
             : unreportedNote(running, targets),
         )
+      if (!output.json && currentAmong(deployments).overtaken.length > 0)
+        output.note(overtakenWarning)
       if (!output.json) await noteRevocations(session, deployments, local === true)
       if (deployments.length === limit) output.note('There may be more: raise --limit.')
       output.note(groupWaiting(waiting).map(waitingLine))
@@ -137,7 +142,11 @@ const head = [
   'STATE',
 ]
 
-function rowOf(deployment: MarkedDeployment, style: Style): string[] {
+function rowOf(
+  deployment: MarkedDeployment,
+  known: readonly MarkedDeployment[],
+  style: Style,
+): string[] {
   const { at, target, artifact, digest, author, approvers, changeId } = deployment
   return [
     timeText(at),
@@ -147,7 +156,7 @@ function rowOf(deployment: MarkedDeployment, style: Style): string[] {
     escapeLine(author ?? '(rollback)'),
     escapeLine(approvers.join(', ')),
     escapeLine(shortId(changeId)),
-    stateText(deployment, style) + emergencyMark(deployment.emergency),
+    stateText(deployment, known, style) + emergencyMark(deployment.emergency),
   ]
 }
 
@@ -155,9 +164,16 @@ function emergencyMark(emergency: Emergency): string {
   return emergency === null ? '' : `, ${emergencyText(emergency)}`
 }
 
-function stateText({ state, ended, overtakenBy }: MarkedDeployment, style: Style): string {
-  if (ended === null && overtakenBy !== undefined)
-    return style.yellow(`${state}, but overtaken by ${escapeLine(shortId(overtakenBy))}`)
+function stateText(
+  deployment: MarkedDeployment,
+  known: readonly MarkedDeployment[],
+  style: Style,
+): string {
+  const { state, ended, overtakenBy } = deployment
+  if (ended === null && overtakenBy !== undefined) {
+    const name = overtakerName(deployment, known) ?? 'another version'
+    return style.yellow(escapeLine(`${state}, but overtaken by ${shortId(overtakenBy)} (${name})`))
+  }
   if (ended === null) return style.green(state)
   const by = ended.by.length === 0 ? '' : ` by ${escapeLine(ended.by.join(', '))}`
   return `${(state === 'revoked' ? style.red : style.dim)(state)} ${timeText(ended.at)}${by}`

@@ -431,9 +431,24 @@ export class Gate {
   }
 
   async #compare(own: Hex16, other: Hex16): Promise<Order> {
+    if (await this.#hasOvertaken(own, other)) return 'newer'
     const read = async (changeId: Hex16): Promise<Version> =>
       askedAs(this.#versions, await this.#versions.read(changeId))
     return compareVersions(this.#context.clone, await read(own), await read(other))
+  }
+
+  /** True if `other` took effect after `own`, and its gate refuses it in favour of `own`. */
+  async #hasOvertaken(own: Hex16, other: Hex16): Promise<boolean> {
+    const { client, clone } = this.#context
+    const [ours = Infinity, theirs = 0] = await mapInGroups(
+      [own, other],
+      async (changeId) => (await client.getChange(changeId)).value.activatedIndex,
+    )
+    // A version that took effect first may have been deployed, although its gate fails now.
+    if (theirs < ours) return false
+    // The other job's options are unknown, so this asks as the most lenient gate does.
+    const versions = new Versions(this.#context, false, this.#request.subject.hasVersions)
+    return (await findOvertaker(versions, clone, other, false, own)) !== null
   }
 
   async #refuseOvertaken(changeId: Hex16): Promise<void> {

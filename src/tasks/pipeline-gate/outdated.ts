@@ -10,6 +10,7 @@ import {
   differentCommits,
   hasLowerVersion,
   revocationIn,
+  whyOvertaken,
 } from '../../domain/wording/review/index.js'
 import { compareVersions, type Clone } from './ancestry.js'
 import { entryIn, objectionFor } from './deployment-status.js'
@@ -18,6 +19,11 @@ import { candidateOf, type Candidate, type Version, type Versions } from './vers
 
 const waits = 'A newer version waits'
 const isApproved = 'A newer version is approved already'
+const overtakenTexts = {
+  newer: isApproved,
+  hotfix: 'This version may lack a hotfix that was approved since',
+  later: 'A version that was proposed later, and may be newer, is approved',
+} as const
 
 export function candidateFor(
   { writes }: Unrequested,
@@ -66,13 +72,14 @@ export async function findAskedSince(
 
 /**
  * Several digests of a target are approved at once, so nothing closes one that a newer version has overtaken. Unless it
- * `mustBeNewest`, a job may go back to a version that had its turn.
+ * `mustBeNewest`, a job may go back to a version that had its turn. With `rival`, only that change is asked about.
  */
 export async function findOvertaker(
   versions: Versions,
   clone: Clone,
   changeId: Hex16,
   mustBeNewest: boolean,
+  rival?: Hex16,
 ): Promise<Obstacle | null> {
   const own = await versions.read(changeId)
   const { body } = own.opened
@@ -89,19 +96,15 @@ export async function findOvertaker(
     candidateOf(asked),
     (row) =>
       row.paths[0] !== paths[0] &&
+      row.changeId === (rival ?? row.changeId) &&
       (overtakes(row) || waitedBeside(row) || row.kind === 'emergency'),
   )
   for (const { version, by } of since) {
     const isBeside = waitedBeside(version) && !hasLowerVersion(version.build, own.build)
     if (!overtakes(by) && !isBeside) continue
     const order = await compareVersions(clone, asked, version)
-    if (order === 'older') return supersededBy(by, isApproved)
-    if (order === 'newer') continue
-    // Stopping the wrong job costs an `--again`, and passing the wrong one undoes a deployment.
-    if (by.kind === 'emergency' && by.openedIndex > openedIndex)
-      return supersededBy(by, 'This version may lack a hotfix that was approved since')
-    if (version.openedIndex > asked.openedIndex)
-      return supersededBy(by, 'A version that was proposed later, and may be newer, is approved')
+    const why = whyOvertaken({ by: own.change, version: asked }, { by, version }, order)
+    if (why !== undefined) return supersededBy(by, overtakenTexts[why])
   }
   return null
 }

@@ -1,5 +1,6 @@
 import { openStates, type Path, type Revision } from '../../core/approval/index.js'
 import { releaseTargetAt } from '../../domain/kubernetes/index.js'
+import { ignoring } from '../../base/failures.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
 import {
@@ -13,10 +14,16 @@ import {
 } from '../../domain/deployments/index.js'
 import type { CountersignClient, ReadOptions } from '../../client/api/index.js'
 import {
+  contestedAmong,
   markDeployments,
   markReleases,
+  originalAmong,
+  originalsSearchedMax,
+  proposalEvidenceIn,
+  type DeployingChange,
   type MarkedDeployment,
   type MarkedReleases,
+  type ProposalEvidence,
 } from '../../domain/wording/review/index.js'
 
 interface Query {
@@ -57,12 +64,29 @@ export async function readRecord(
     client.listChanges({ idPrefix, local, limit: 1 }),
   )
   const summaries = changes.flatMap(({ value }) => value)
+  const evidence = await mapInGroups(
+    contestedAmong(newest, summaries),
+    async ({ row, by }) => [by.changeId, await readEvidence(client, row.path, by, local)] as const,
+  )
   return {
-    deployments: markDeployments(newest, summaries),
+    deployments: markDeployments(newest, summaries, new Map(evidence)),
     releases: markReleases(releases, summaries),
     waiting: open.value,
     revision: open.revision,
   }
+}
+
+async function readEvidence(
+  client: CountersignClient,
+  prefix: Path,
+  by: DeployingChange,
+  local: boolean,
+): Promise<ProposalEvidence | undefined> {
+  const query = { prefix, local, limit: originalsSearchedMax }
+  const rows = by.kind === 'emergency' ? (await client.listChanges(query)).value : []
+  const { changeId } = originalAmong(rows, by) ?? by
+  const read = await client.getChange(changeId, { local }).catch(ignoring('NOT_A_READER'))
+  return read && proposalEvidenceIn(read.value)
 }
 
 const isRelease = (path: Path): boolean => releaseTargetAt(path) !== null

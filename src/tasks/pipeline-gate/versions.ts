@@ -25,6 +25,8 @@ import {
   areDifferentBuilds,
   evidenceIn,
   groupLinked,
+  originalAmong,
+  originalsSearchedMax,
   versionKey,
   type Evidence,
 } from '../../domain/wording/review/index.js'
@@ -116,15 +118,12 @@ export class Versions {
 
   /** Returns the last ordinary proposal of an emergency's digest before it, or else the emergency itself. */
   async originalOf(emergency: Version): Promise<Version> {
-    const {
-      paths: [prefix = ''],
-      openedIndex,
-    } = emergency.change
+    const [prefix = ''] = emergency.change.paths
     const { value: rows } = await this.#context.client.listChanges({
       prefix,
-      limit: versionsReadMax,
+      limit: originalsSearchedMax,
     })
-    const row = rows.find((one) => one.kind === 'config' && one.openedIndex < openedIndex)
+    const row = originalAmong(rows, emergency.change)
     return row === undefined ? emergency : this.read(row.changeId)
   }
 

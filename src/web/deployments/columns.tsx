@@ -4,6 +4,7 @@ import { shortCommit, shortDigest } from '../../domain/deployments/index.js'
 import {
   emergencyText,
   escapeLine,
+  overtakerName,
   type Emergency,
   type MarkedDeployment,
 } from '../../domain/wording/review/index.js'
@@ -90,13 +91,13 @@ export function StateCell({
 }
 
 function DeploymentState({
-  deployment: { state, ended, emergency, overtakenBy },
+  deployment,
   known,
 }: {
   readonly deployment: MarkedDeployment
   readonly known: readonly MarkedDeployment[]
 }) {
-  const ahead = known.find(({ changeId }) => changeId === overtakenBy)
+  const { state, ended, emergency, overtakenBy } = deployment
   const holding = overtakenBy === undefined ? 'good' : 'warn'
   return (
     <StateCell emergency={emergency}>
@@ -109,8 +110,7 @@ function DeploymentState({
       )}
       {overtakenBy !== undefined && (
         <a class="deployments-note" href={linkTo(['changes', overtakenBy])}>
-          but overtaken by{' '}
-          {ahead ? <UserText of={ahead.artifact.replace(/^.*\/(?=.)/, '')} /> : 'another version'}
+          but overtaken by <UserText of={overtakerName(deployment, known) ?? 'another version'} />
         </a>
       )}
     </StateCell>

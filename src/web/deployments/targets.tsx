@@ -3,7 +3,9 @@ import { releaseRows, shortCommit, shortDigest } from '../../domain/deployments/
 import type { ServiceList } from '../../domain/queries/index.js'
 import {
   escapeLine,
+  overtakenWarning,
   runningByTarget,
+  type MarkedDeployment,
   type MarkedReleases,
 } from '../../domain/wording/review/index.js'
 import type { DeploymentsAnswer } from '../../server/api/admin/index.js'
@@ -24,7 +26,7 @@ import {
 import { Running } from './running.js'
 
 export function Targets({
-  answer: { current, hasMoreCurrent, releases, hasMoreReleases, deployments },
+  answer: { current, overtaken, hasMoreCurrent, releases, hasMoreReleases },
   under,
 }: {
   readonly answer: DeploymentsAnswer
@@ -37,6 +39,11 @@ export function Targets({
     title: 'Deployed',
     of: ({ target, which }) =>
       which !== 'previous' && running && <Running services={running.get(target)} />,
+  }
+  // What a target runs is said once, and not beside a version that it should not run.
+  const currentRunningColumn: Column<MarkedDeployment> = {
+    ...runningColumn,
+    of: (row) => row.overtakenBy === undefined && runningColumn.of(row),
   }
   // A target whose only approval was revoked has no current version, and may still run it.
   const others = [...(running?.keys() ?? [])]
@@ -52,23 +59,21 @@ export function Targets({
             columns={[
               targetColumn,
               artifactColumn,
-              runningColumn,
+              currentRunningColumn,
               approversColumn,
               timeColumn,
-              stateColumn(deployments),
+              stateColumn(current),
             ]}
-            rows={current}
+            rows={current.flatMap((one) => [
+              one,
+              ...overtaken.filter(({ target }) => target === one.target),
+            ])}
             keyOf={keyOf}
           />
-          {current.some(({ overtakenBy }) => overtakenBy !== undefined) && (
-            <Notice tone="warn">
-              An overtaken version took effect after one that was proposed later, so its job may
-              have deployed over that. Check what runs there.
-            </Notice>
-          )}
+          {overtaken.length > 0 && <Notice tone="warn">{overtakenWarning}</Notice>}
           <p class="quiet small">
-            The latest approval of each target, and what its replicas say they run, if you may read
-            their service.
+            The latest approval of each target that is not overtaken, and what its replicas say they
+            run, if you may read their service.
             {hasMoreCurrent && ' Search for a target that has not been deployed to for long.'}
           </p>
         </Panel>

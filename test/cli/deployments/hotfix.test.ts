@@ -345,6 +345,45 @@ for (const [kind, older, newer] of [
   }
 }
 
+for (const way of ['a hotfix', 'an ordinary change']) {
+  await inNewCluster(`the gate and the list agree on what ${way} has overtaken`, async (t) => {
+    const [slow = '', fast = ''] = [1, 2].map((at) => image(at).replace(/:1\.\d/, ''))
+    await gate(both(slow))
+    await twice('approve')
+    await gate(`${prod(fast)} --commit 2222222`)
+    await (way === 'a hotfix' ? hotfix() : twice('approve'))
+    await pass(1)
+    t.match(await gate(prod(slow)), { exit: 19 })
+    const rerun = await gate(`${prod(fast)} --commit 2222222`)
+    t.equal(rerun.exit, 0)
+    t.notMatch(rerun.stderr, 'may go back')
+    const { stdout, stderr } = await as('bob', 'deployments prod')
+    t.match(stdout, `overtaken by ${short(-1)} (shop ${fast.split('@')[1]?.slice(0, 19)})`)
+    t.match(stderr, 'Check what runs there')
+  })
+}
+
+await inNewCluster('a version that is newer than the hotfix is not overtaken', async (t) => {
+  await gate(prod(image(1)))
+  await gate(both(image(2)))
+  await twice('approve')
+  await hotfix(id(0))
+  await pass(1)
+  t.match(await gate(prod(image(2))), { exit: 0 })
+  t.match((await gate(prod(image(1)))).stderr, /newer version/)
+  t.notMatch((await as('bob', 'deployments prod')).stdout, 'overtaken')
+})
+
+await inNewCluster('a hotfix that goes back on purpose overtakes the newer version', async (t) => {
+  await gate(both(image(2)))
+  await twice('approve')
+  await gate(`${prod(image(1))} --again ${short(1)} --reason back`)
+  const emergency = await hotfix()
+  await pass(1)
+  t.match(await gate(prod(image(2))), { exit: 19 })
+  t.match((await as('bob', 'deployments prod')).stdout, `overtaken by ${emergency.slice(0, 8)}`)
+})
+
 await inNewCluster('a file without a name warns at each step towards going back', async (t) => {
   t.notMatch((await gate(both('old.tar'))).stderr, 'warning')
   await twice('approve')

@@ -1,7 +1,16 @@
 /** Marks the deployments that were emergencies or are overtaken. The history of a path tells neither. */
-import type { Revision } from '../../../core/approval/index.js'
-import { productOf, type RecordedDeployment, type TargetReleases } from '../../deployments/index.js'
-import type { ChangeSummary } from '../../queries/index.js'
+import { groupedBy } from '../../../base/grouped-by.js'
+import {
+  productOf,
+  shortDigest,
+  type RecordedDeployment,
+  type TargetReleases,
+} from '../../deployments/index.js'
+import type { ChangeSummary, ChangeView } from '../../queries/index.js'
+import { whyOvertaken, type Contender } from './overtaking.js'
+import { openContent } from './signed-content.js'
+import { evidenceIn, orderOf, type Evidence } from './version-order.js'
+import { buildIn } from './versions.js'
 
 /** Null for an ordinary approval. */
 export type Emergency = { readonly isRatified: boolean } | null
@@ -9,7 +18,7 @@ export type Emergency = { readonly isRatified: boolean } | null
 type Marked<Row> = Row & { readonly emergency: Emergency }
 
 export type MarkedDeployment = Marked<RecordedDeployment> & {
-  /** The change of a version that was proposed later and took effect earlier. */
+  /** The change of the version that took effect while this one waited, and that the gate puts first. */
   readonly overtakenBy?: string
 }
 
@@ -21,16 +30,72 @@ export interface MarkedReleases {
 
 export type DeployingChange = Pick<ChangeSummary, 'changeId' | 'kind' | 'openedIndex' | 'review'>
 
-/** `deployments` has the newest first. */
+/** What the proposal of a version has signed. */
+export type ProposalEvidence = Evidence & Pick<ChangeSummary, 'author'>
+
+export function proposalEvidenceIn(change: ChangeView): ProposalEvidence | undefined {
+  const view = change.revisions.find(({ revision }) => revision === change.revision)
+  if (view === undefined) return undefined
+  return { ...evidenceIn(change, openContent(view.envelope, view.detached)), author: change.author }
+}
+
+/** Returns the deployments for which `markDeployments` needs evidence. Most had their turns, and need none. */
+export function contestedAmong(
+  deployments: readonly RecordedDeployment[],
+  changes: readonly DeployingChange[],
+): readonly Holding[] {
+  const contests = contestsAmong(deployments, changes).filter(({ rivals }) => rivals.length > 0)
+  return [...new Set(contests.flatMap(({ own, rivals }) => [own, ...rivals]))]
+}
+
+/** `deployments` has the newest first. `evidence` is found by the id of the change that approves a version. */
 export function markDeployments(
   deployments: readonly RecordedDeployment[],
   changes: readonly DeployingChange[],
+  evidence: ReadonlyMap<string, ProposalEvidence | undefined>,
 ): readonly MarkedDeployment[] {
-  const overtakers = overtakersAmong(deployments, changes)
+  const overtakers = overtakersAmong(contestsAmong(deployments, changes), evidence)
   return deployments.map((row) => {
-    const overtakenBy = row.author === null ? undefined : overtakers.get(row.changeId)
+    const overtakenBy = overtakers.get(row)?.changeId
     return { ...marked(row, changes), ...(overtakenBy !== undefined && { overtakenBy }) }
   })
+}
+
+/**
+ * Returns for each target the latest version that the gate lets through, and the versions that it has overtaken and
+ * that took effect last. `deployments` has the newest first.
+ */
+export function currentAmong(
+  deployments: readonly MarkedDeployment[],
+): Readonly<Record<'current' | 'overtaken', readonly MarkedDeployment[]>> {
+  const holding = deployments.filter(({ state }) => state === 'active')
+  const targets = [...groupedBy(holding, ({ target }) => target).values()]
+  const current = targets.flatMap((rows) =>
+    rows.slice(0, 1).map((latest) => overtakerOf(latest, rows) ?? latest),
+  )
+  const overtaken = holding.filter((row) => overtakerOf(row, current) !== undefined)
+  return { current, overtaken }
+}
+
+/** Names the version that has overtaken this one. Two builds can have the same name and tag. It is not escaped. */
+export function overtakerName(
+  row: MarkedDeployment,
+  known: readonly MarkedDeployment[],
+): string | undefined {
+  const ahead = overtakerOf(row, known)
+  return ahead && `${ahead.artifact.replace(/^.*\/(?=.)/, '')} ${shortDigest(ahead.digest)}`
+}
+
+export const overtakenWarning =
+  'An overtaken version took effect after the one that overtook it, so its job may have deployed over that. Check what runs there.'
+
+function overtakerOf(
+  { overtakenBy, target, artifact }: MarkedDeployment,
+  known: readonly MarkedDeployment[],
+): MarkedDeployment | undefined {
+  return known.find(
+    (one) => one.changeId === overtakenBy && thingOf(one) === thingOf({ target, artifact }),
+  )
 }
 
 export function markReleases(
@@ -61,22 +126,65 @@ function marked<Row extends Pick<RecordedDeployment, 'author' | 'changeId'>>(
   }
 }
 
-function overtakersAmong(
+const thingOf = ({ target, artifact }: Pick<RecordedDeployment, 'target' | 'artifact'>): string =>
+  `${target} ${productOf(artifact)}`
+
+interface Holding {
+  readonly row: RecordedDeployment
+  readonly by: DeployingChange
+}
+
+interface Contest {
+  readonly own: Holding
+  /** The versions that took effect while it waited, the latest first. */
+  readonly rivals: readonly Holding[]
+}
+
+/** The contests of each thing begin with its oldest version. */
+function contestsAmong(
   deployments: readonly RecordedDeployment[],
   changes: readonly DeployingChange[],
-): ReadonlyMap<string, string> {
-  const opened = new Map(changes.map(({ changeId, openedIndex }) => [changeId, openedIndex]))
-  const overtakers = new Map<string, string>()
-  const latest = new Map<string, { readonly changeId: string; readonly openedIndex: Revision }>()
-  for (const { target, artifact, changeId, state, author } of deployments.toReversed()) {
-    const openedIndex = opened.get(changeId)
+): readonly Contest[] {
+  const byId = new Map(changes.map((change) => [change.changeId, change]))
+  const holding = deployments.flatMap((row) => {
+    const by = byId.get(row.changeId)
     // What a rollback has restored has the id of another change.
-    if (state !== 'active' || author === null || openedIndex === undefined) continue
-    const thing = `${target} ${productOf(artifact)}`
-    const ahead = latest.get(thing)
-    if (ahead !== undefined && ahead.openedIndex > openedIndex)
-      overtakers.set(changeId, ahead.changeId)
-    else latest.set(thing, { changeId, openedIndex })
+    return row.state !== 'active' || row.author === null || by === undefined ? [] : { row, by }
+  })
+  return [...groupedBy(holding, ({ row }) => thingOf(row)).values()].flatMap((versions) =>
+    versions.toReversed().map((own) => ({
+      own,
+      rivals: versions.filter(
+        ({ row: { revision } }) => revision > own.by.openedIndex && revision < own.row.revision,
+      ),
+    })),
+  )
+}
+
+function overtakersAmong(
+  contests: readonly Contest[],
+  evidence: ReadonlyMap<string, ProposalEvidence | undefined>,
+): ReadonlyMap<RecordedDeployment, RecordedDeployment> {
+  const contenderOf = ({ by }: Holding): Contender => ({
+    by,
+    version: evidence.get(by.changeId) ?? by,
+  })
+  const isOvertaken = (own: Holding, other: Holding): boolean => {
+    const [ours, theirs] = [own, other].map(({ row }) => {
+      const signed = evidence.get(row.changeId)
+      return signed && { ...signed, build: buildIn(row) }
+    })
+    // What a pipeline has signed counts only among its own proposals.
+    const order =
+      ours === undefined || ours.author !== theirs?.author
+        ? 'unknown'
+        : orderOf({ ...ours, goesBack: ours.goesBack || own.by.kind === 'emergency' }, theirs)
+    return whyOvertaken(contenderOf(own), contenderOf(other), order) !== undefined
+  }
+  const overtakers = new Map<RecordedDeployment, RecordedDeployment>()
+  for (const { own, rivals } of contests) {
+    const ahead = rivals.find((other) => isOvertaken(own, other))?.row
+    if (ahead !== undefined) overtakers.set(own.row, overtakers.get(ahead) ?? ahead)
   }
   return overtakers
 }

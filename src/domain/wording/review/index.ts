@@ -1,14 +1,21 @@
 /** Pure code that prepares a change for review before signing, shared by the terminal, the page and MCP. */
 export { planBatch, whyNotRoutine, type Batch, type Skipped } from './batch.js'
 export {
+  contestedAmong,
+  currentAmong,
   emergencyText,
   markDeployments,
   markReleases,
+  overtakenWarning,
+  overtakerName,
+  proposalEvidenceIn,
   type DeployingChange,
   type Emergency,
   type MarkedDeployment,
   type MarkedReleases,
+  type ProposalEvidence,
 } from './deployment-marks.js'
+export { originalAmong, originalsSearchedMax, whyOvertaken } from './overtaking.js'
 export { groupSameEdits } from './same-edits.js'
 export {
   groupLinked,

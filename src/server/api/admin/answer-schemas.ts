@@ -132,7 +132,14 @@ const deployment = objectOf<DeploymentsAnswer['deployments'][number]>(
 
 export const deploymentsAnswer = objectOf<DeploymentsAnswer>({
   deployments: listOf(deployment),
-  current: explained(listOf(deployment), 'The latest approval that holds, for each target.'),
+  current: explained(
+    listOf(deployment),
+    'The latest approval that holds and is not overtaken, for each target.',
+  ),
+  overtaken: explained(
+    listOf(deployment),
+    'The approvals that one of `current` has overtaken. They took effect after it.',
+  ),
   hasMoreCurrent: boolean,
   releases: objects,
   hasMoreReleases: boolean,

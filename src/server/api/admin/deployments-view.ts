@@ -15,11 +15,17 @@ import {
   type RecordedDeployment,
 } from '../../../domain/deployments/index.js'
 import {
+  contestedAmong,
+  currentAmong,
   markDeployments,
   markReleases,
+  originalAmong,
+  originalsSearchedMax,
+  proposalEvidenceIn,
   type DeployingChange,
   type MarkedDeployment,
   type MarkedReleases,
+  type ProposalEvidence,
 } from '../../../domain/wording/review/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSearch, HistoryView } from '../../../domain/queries/index.js'
@@ -31,10 +37,12 @@ export interface DeploymentsAnswer {
   /** Newest first. A short or empty list is not the end: only a null `next` is. */
   readonly deployments: readonly MarkedDeployment[]
   /**
-   * The latest approval that still holds, for each target without a release. Only the first page of a request without
-   * search words has these and the releases. Both are sorted by target.
+   * The latest approval that still holds and is not overtaken, for each target without a release. Only the first page
+   * of a request without search words has these and the releases. Both are sorted by target.
    */
   readonly current: readonly MarkedDeployment[]
+  /** The approvals that one of `current` has overtaken. They took effect after it, so they may have been deployed. */
+  readonly overtaken: readonly MarkedDeployment[]
   /** True if a target may be missing from `current`, because its last deployment is too long ago. */
   readonly hasMoreCurrent: boolean
   readonly releases: readonly MarkedReleases[]
@@ -79,14 +87,33 @@ function* findDeployments(
     }
   }
   deployments.sort((a, b) => b.revision - a.revision)
-  return { deployments: markDeployments(deployments, changes), next: cursorOf(next) }
+  const evidence = new Map<string, ProposalEvidence | undefined>()
+  for (const { row, by } of contestedAmong(deployments, changes)) {
+    if (evidence.has(by.changeId)) continue
+    evidence.set(by.changeId, yield* evidenceFor(now, row.path, by))
+    yield limits.commandBytesMax
+  }
+  return { deployments: markDeployments(deployments, changes, evidence), next: cursorOf(next) }
+}
+
+function* evidenceFor(
+  now: () => ConfigReads,
+  prefix: Path,
+  by: DeployingChange,
+): Steps<ProposalEvidence | undefined> {
+  const search = { prefix, limit: originalsSearchedMax }
+  const ids = by.kind === 'emergency' ? (yield* searchInSteps(now, search)).changeIds : []
+  const rows = ids.flatMap((id) => outlineIfVisible(now(), id) ?? [])
+  const change = now().change((originalAmong(rows, by) ?? by).changeId, undefined, 'latest')
+  return change && proposalEvidenceIn(change)
 }
 
 type Releases = Pick<DeploymentsAnswer, 'releases' | 'hasMoreReleases'>
-type Targets = Releases & Pick<DeploymentsAnswer, 'current' | 'hasMoreCurrent'>
+type Targets = Releases & Pick<DeploymentsAnswer, 'current' | 'overtaken' | 'hasMoreCurrent'>
 
 const noTargets: Targets = {
   current: [],
+  overtaken: [],
   hasMoreCurrent: false,
   releases: [],
   hasMoreReleases: false,
@@ -95,11 +122,10 @@ const noTargets: Targets = {
 function* targetsUnder(now: () => ConfigReads, prefix: Path): Steps<Targets> {
   const { releases, hasMoreReleases } = yield* releasesUnder(now, prefix)
   const { deployments, next } = yield* findDeployments(now, { prefix, limit: changesListedMax })
-  const holding = deployments.filter(({ state }) => state === 'active')
-  const latest = new Map(holding.toReversed().map((one) => [one.target, one]))
-  for (const { target } of releases) latest.delete(target)
-  const current = [...latest.values()].sort((a, b) => (a.target < b.target ? -1 : 1))
-  return { current, hasMoreCurrent: next !== null, releases, hasMoreReleases }
+  const released = new Set(releases.map(({ target }) => target))
+  const found = currentAmong(deployments.filter(({ target }) => !released.has(target)))
+  const current = found.current.toSorted((a, b) => (a.target < b.target ? -1 : 1))
+  return { ...found, current, hasMoreCurrent: next !== null, releases, hasMoreReleases }
 }
 
 function* releasesUnder(now: () => ConfigReads, prefix: Path): Steps<Releases> {
