@@ -24,6 +24,7 @@ import {
   shownComments,
   planDiff,
   releaseContext,
+  retypedText,
   sentencesOf,
   shownReport,
   unevaluatedTexts,
@@ -109,14 +110,16 @@ function diffOf(
   const context = releaseContext(verified)
   const byPath = new Map(verified.map((item) => [item.path, item]))
   return diff.map((item) => {
-    const { path } = item
+    const { path, before, after, unverified } = item
     const checked = byPath.get(path)
     return (
       (checked && releaseView(checked)) ?? {
         ...valuesOf(item),
         ...definedFields({
           sentences: (described.get(path) ?? item.delivery)?.map(sentenceJson),
-          warning: context.warnings.get(path),
+          warning:
+            context.warnings.get(path) ??
+            retypedText(unverified === undefined ? before : undefined, after),
         }),
       }
     )

@@ -87,3 +87,23 @@ await t.test('a plain list stays a list when it is sealed, and a text stays a te
   t.strictSame(await opened('/prod/c/'), users('second-word'))
   t.type(await opened('/prod/d/'), 'string')
 })
+
+await t.test('approvers are warned in an imported file too, and in every form', async (t) => {
+  write('values.yaml', 'users: [a, b]\nreplicas: 2\n')
+  const { stdout } = await cs('import values.yaml --below /prod/e/ --json')
+  const first = /"changeId":"(\w+)"/.exec(stdout)?.[1] ?? ''
+  for (const who of ['bob', 'carol']) await cs(`approve ${first} --as ${who}`)
+  const proposed = await cs(
+    `propose ${sealing('/prod/e/', 'quoted')} --set /prod/e/replicas=3 --json`,
+  )
+  const id = String(proposed.json.result['changeId'])
+  for (const line of [
+    `show ${id}`,
+    `diff ${id}`,
+    'approve --all --as bob',
+    `approve ${id} --as carol`,
+  ]) {
+    const { stdout, stderr } = await typed(line, ['n'])
+    t.match(stdout + stderr, /\+ replicas: 3.*\/prod\/e\/users.*The new secret is a text/s, line)
+  }
+})

@@ -7,6 +7,7 @@ import {
   contentLine,
   holdsFields,
   isSameWritten,
+  retypedText,
   writtenAt,
   type SignedRevision,
   type WrittenContent,
@@ -129,8 +130,9 @@ export function pathText({ path, before, after, unverified, missing }: ShownDiff
   return `${place}: ${is.length > lengthMax ? 'new' : is}`
 }
 
-/** Reports whether `pathText` shows both values in full, and neither is an object, which is shown field by field. */
+/** Reports whether `pathText` says all: both values fit, neither is an object with its fields, and no warning is due. */
 export function isSpelledOut({ before, after }: ShownDiff): boolean {
+  if (retypedText(before, after) !== undefined) return false
   return [before, after].every(
     (side) => side === undefined || (contentLine(side).length <= lengthMax && !hasFields(side)),
   )

@@ -29,7 +29,7 @@ import type { EntryContent } from '../../../../core/state-machine/index.js'
 import { flagSentencesOf } from '../sentences.js'
 import { surroundings, type Neighbour, type ShownDiff } from '../shown-diff.js'
 import { markLines, type DiffLine } from '../compare-lines.js'
-import { exactLine } from '../content.js'
+import { exactLine, retypedText } from '../content.js'
 import { deliveredEdits } from '../delivery.js'
 import { pairBySetting } from './pair-lines.js'
 import { needsOwnRow, writeSide, type Side, type Slot, type WrittenLine } from './write-side.js'
@@ -216,11 +216,13 @@ function slotBeside({ path, content, isVerified }: Neighbour, syntax: Syntax): S
 const slotFor = (content: EntryContent): Slot =>
   content.kind === 'sealed' ? { label: exactLine(content) } : { value: content.value }
 
-/** A flag is shown in words, which the lines of a file have no room for. */
+/** A flag is shown in words and a retyped secret with a warning, which the lines of a file have no room for. */
 const hasOwnRow = (item: ShownDiff, syntax: Syntax): boolean =>
   [item.before, item.after].some(
     (side) => side !== undefined && needsOwnRow(knownValueOf(side), syntax),
-  ) || flagSentencesOf(item) !== undefined
+  ) ||
+  flagSentencesOf(item) !== undefined ||
+  retypedText(item.before, item.after) !== undefined
 
 /** Only what is new may go without words, and a mark only in a syntax that it changes. */
 function showsInLines(effect: LayoutEffect, { syntax, labelled, writes }: Compared): boolean {
