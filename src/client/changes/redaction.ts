@@ -32,7 +32,7 @@ const auditorsGroup = 'auditors'
 
 /** A sentence without its capital. */
 export const remainsText =
-  "the content stays on the nodes' disks and in backups, and people may have copies. If it has a secret, replace that secret wherever it works."
+  "the content stays on the nodes' disks, in backups and in the data folders of edges, and people may have copies. If it has a secret, replace that secret wherever it works. To clear an edge afterwards, stop it and delete its data folder."
 
 export function requestOfRedaction(changeId: Hex16): ChangeRequest {
   const value = { paths: [pathOfChange(changeId)], people: [], groups: [auditorsGroup] }

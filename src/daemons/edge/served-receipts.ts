@@ -7,6 +7,7 @@ import { CountersignError } from '../../base/errors.js'
 import { lastChangeIn } from '../../domain/queries/index.js'
 import type { WatchBatch } from '../../server/node/ports/index.js'
 import type { Copy } from './copy.js'
+import { writesReaders } from './view.js'
 
 export class ServedReceipts {
   readonly #copy: Pick<Copy, 'replica' | 'fetchReceipt'>
@@ -38,8 +39,6 @@ export class ServedReceipts {
   /** Renews the receipts of the current values at once, because a service may need them while the nodes are down. */
   activated(batches: readonly WatchBatch[]): void {
     const { view, confirmed } = this.#copy.replica
-    const writesReaders = ({ written }: WatchBatch): boolean =>
-      written.some(({ path }) => path.startsWith('/sys/readers/'))
     if (
       confirmed === null ||
       !batches.some(writesReaders) ||

@@ -64,6 +64,9 @@ interface KeptBatch extends WatchBatch {
   readonly reaches?: Delivery
 }
 
+export const writesReaders = ({ written }: WatchBatch): boolean =>
+  written.some(({ path }) => path.startsWith('/sys/readers/'))
+
 export class View {
   /** The recently written paths. A restore replaces this object, because it may change every path. */
   touches = new Touches()

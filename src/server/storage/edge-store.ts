@@ -2,6 +2,8 @@
  * The persistent store of an edge cache: records by key in LevelDB. Related records are written in one synced batch.
  * Each has a checksum over key and content, or corrupt data would be served as verified.
  */
+import { mkdir } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { CountersignError } from '../../base/errors.js'
 import { crc32c } from './crc32c.js'
 import { systemDisk, type BinaryLevel, type Disk } from './disk.js'
@@ -36,7 +38,9 @@ export class EdgeStore {
   ): Promise<EdgeStore> {
     let db: BinaryLevel | undefined
     try {
-      await disk.files.makeDirectory(directory)
+      await disk.files.makeDirectory(dirname(directory))
+      // LevelDB's files are world-readable. An existing folder keeps its mode, because it may be shared on purpose.
+      await mkdir(directory, { recursive: true, mode: 0o700 })
       db = await disk.openLevel(directory, { createIfMissing: true })
       const store = new EdgeStore(directory, db)
       await store.#claim(clusterId)

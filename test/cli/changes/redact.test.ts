@@ -1,7 +1,8 @@
 // @integration
 /** What `redact` asks and names, and what an auditor's folder and a mirror show afterwards. */
-import { readFile, stat, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { serveCluster } from '../../server/api/access/served-cluster.js'
 import { run, type Ran } from '../terminal.js'
@@ -16,7 +17,8 @@ const undo = {
   rollback: { plan: 'inverse', by: operators(1) },
 }
 const workingDirectory = t.testdir({ 'policy.json': JSON.stringify({ format: 1, rules: [undo] }) })
-const { client, tried, countersign, propose, carry } = await serveCluster(workingDirectory)
+const { client, tried, countersign, propose, carry } =
+  await serveCluster(workingDirectory)
 const inFolder = (...names: readonly string[]): string => path.join(workingDirectory, ...names)
 const typed = (line: string, answers?: readonly string[]): Promise<Ran> =>
   run([...line.split(' '), '--timeout=2m'], { workingDirectory, ...(answers && { answers }) })
@@ -31,6 +33,36 @@ const countChanges = async (): Promise<number> => (await client.listChanges()).v
 await carry('propose', '--title=Rules', '--set-file=/sys/policies/prod=policy.json')
 await carry('person', 'groups', 'carol', '--create=auditors')
 await typed('audit monitor --once --mirror=older')
+
+const withModes = { skip: process.platform === 'win32' && 'Windows has no modes' }
+const modeOf = async (...names: readonly string[]): Promise<number> =>
+  (await stat(inFolder(...names))).mode & 0o777
+
+let marks = 0
+
+/** Runs an edge until it has caught up, and returns its warnings. */
+async function runEdge(name: string): Promise<string> {
+  const mark = `marks/m${++marks}`
+  await carry(...set(`${mark}=1`))
+  const stop = new AbortController()
+  let output = ''
+  const ran = run(['edge', `--data=${name}`, '--http=127.0.0.1:0'], {
+    workingDirectory,
+    interrupt: stop.signal,
+    reader: (text) => (output += text),
+  })
+  while (!output.includes('edge at')) await delay(20)
+  const url = /edge at (\S+)\/config/.exec(output)?.[1] ?? ''
+  while (!(await fetch(`${url}/config/prod/${mark}`)).ok) await delay(50)
+  stop.abort()
+  return (await ran).stderr
+}
+
+await t.test('an edge may share its folder while everybody may read', withModes, async (t) => {
+  await mkdir(inFolder('shared'))
+  await chmod(inFolder('shared'), 0o755)
+  t.notMatch(await runEdge('shared'), 'chmod')
+})
 
 await t.test('--yes does not copy a value that is still in use', async (t) => {
   const id = await carry(...set('mail/to=jane-at-home', 'mail/port=25'))
@@ -97,7 +129,7 @@ await t.test(
 
 await t.test(
   'a new mirror of a closed log is private, and an older one gets a warning',
-  { skip: process.platform === 'win32' && 'Windows has no modes' },
+  withModes,
   async (t) => {
     const isOpen = async (name: string): Promise<boolean> =>
       ((await stat(inFolder(name))).mode & 1) > 0
@@ -105,5 +137,17 @@ await t.test(
     t.notOk(await isOpen('newer'))
     const { stderr } = await typed('audit monitor --once --mirror=older --as=carol')
     t.equal(stderr.includes('chmod o-rwx'), await isOpen('older'))
+  },
+)
+
+await t.test(
+  "an edge's new folder is private, and an older one gets a warning",
+  withModes,
+  async (t) => {
+    t.notMatch(await runEdge('edges/new'), 'chmod')
+    t.equal(await modeOf('edges', 'new'), 0o700)
+    for (const when of ['when it hears of a redaction', 'at its next start'])
+      t.match(await runEdge('shared'), /chmod o-rwx \S+shared/, when)
+    t.equal(await modeOf('shared'), 0o755)
   },
 )

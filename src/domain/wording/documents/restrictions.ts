@@ -121,7 +121,7 @@ export function describeReaders(
     clause(`redacts ${hiddenText(after.paths)}`),
     ...compareFields({ ...wording, paths: () => [] }, before, after).map(unmarked),
     clause('nobody else can then read the entries of the audit log, as backups and monitors must'),
-    clause("the bytes stay on the nodes' disks and in backups"),
+    clause("the bytes stay on the nodes' disks, in backups and in the data folders of edges"),
   ]
 }
 
