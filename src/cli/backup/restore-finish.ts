@@ -66,6 +66,7 @@ export function define(command: Command, open: OpenSession): void {
         `  name  ${name}`,
       ])
       output.note(
+        'Redactions, read restrictions and making the cluster private are lost if they came after the backup. If there were any, keep readers away from the new nodes until you have repeated them.',
         'Next: move each folder to its machine and run `countersign node --config <folder>/node.json` there.',
         'A node that made its own keys gets only `data` from there, and runs `countersign key ack --node` with its enrolment first.',
         old === 'lives'

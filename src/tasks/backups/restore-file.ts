@@ -80,6 +80,7 @@ export function restoreLines(
     `  kind          ${old === 'lives' ? 'DRILL: it counts only in its own folder' : 'REAL, not a drill: production can change over to it for good'}`,
     `  restored to   index ${revision}, ${exactTime(logTime)} (${size} audit log entries)`,
     `  LOST          all that took effect in the ${lengthText(lostSeconds) || '0s'} from ${timeText(lostFrom)} to now, by this computer's clock`,
+    '                also redactions, read restrictions and making the cluster private: the new nodes make what they hid readable',
     '  UNDONE        all revocations since then, of keys, people and deployments: repeat them first',
     `  prepared      ${exactTime(at)}`,
     '  closed        all open changes; propose them again if they are still needed',

@@ -47,8 +47,20 @@ await t.test('the preparer does not choose how much is lost', (t) => {
   const edited = { ...honest, at: nowMs, logTime: nowMs }
   for (const body of [undated, edited]) {
     const lines = restoreLines(body, unsigned(body), { nowMs, replayedMs: honest.logTime })
-    t.match(lines.join('\n'), /LOST +all that took effect in the 30d .*\n +UNDONE +all revocations/)
+    t.match(
+      lines.join('\n'),
+      /LOST +all that took effect in the 30d .*\n.*\n +UNDONE +all revocations/,
+    )
   }
+  t.end()
+})
+
+await t.test('signers are told that what was hidden since becomes readable', (t) => {
+  const body = planned(new ReceiptHarness({}, 8))
+  t.match(
+    restoreLines(body, unsigned(body), { nowMs: body.at }).join('\n'),
+    /LOST .*\n {16}.*redactions, read restrictions and making the cluster private: .*readable/,
+  )
   t.end()
 })
 
