@@ -38,6 +38,7 @@ import {
 import { asJson } from '../../core/signing/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
+import { isLogClosed } from './mirror-guard.js'
 import { logAccessOf, newestLogUrl, resolveTrust, type TrustFlags } from './trust.js'
 import { readRedactions, readRestrictions } from '../../client/changes/index.js'
 import { standingPrefix } from '../../core/approval/index.js'
@@ -57,11 +58,12 @@ export async function exportEvidence(
     shownMs = environment.wallMs()
     output.progress(text)
   }
-  const lines = proofLines(await sourceOf(session, place), asked, {
+  const { source, isPrivate } = await sourceOf(session, place)
+  const lines = proofLines(source, asked, {
     version: buildName(version(), commit()),
     onProgress,
   })
-  const check = await writeEvidence(session.resolve(folder), lines, trust)
+  const check = await writeEvidence(session.resolve(folder), lines, trust, { isPrivate })
   const { scope } = check.evidence ?? { scope: asked }
   if (asked.until !== null && scope.until === null) {
     output.warn(
@@ -74,18 +76,30 @@ export async function exportEvidence(
   ])
 }
 
-async function sourceOf(session: Session, place: string | undefined): Promise<EvidenceSource> {
+/** `isPrivate` is set if not everybody may read the log. */
+async function sourceOf(
+  session: Session,
+  place: string | undefined,
+): Promise<{ readonly source: EvidenceSource; readonly isPrivate: boolean }> {
   const { genesis, nodes } = await session.cluster()
   const address = place ?? (await newestLogUrl(session))
   const urls = nodes.map(({ status }) => `http://${status}/tlog`).filter((url) => url !== address)
   const others = place === undefined ? { urls, timeoutMs: session.eachNodeMs } : undefined
   const log = await openLogSource(address, session.resolve, logAccessOf(session), others)
   const client = await session.client()
-  return {
+  const [restrictions, redactions] = await Promise.all([
+    readRestrictions(client),
+    readRedactions(client),
+  ])
+  // A node's setting can open the log in spite of restrictions. A mirror does not say whether it does.
+  const isPrivate =
+    redactions.length > 0 ||
+    (restrictions.length > 0 && (place !== undefined || (await isLogClosed(session, address))))
+  const source: EvidenceSource = {
     signed: log.signed,
     genesis: asJson(genesis),
-    restrictions: () => readRestrictions(client),
-    redactions: () => readRedactions(client),
+    restrictions: () => Promise.resolve(restrictions),
+    redactions: () => Promise.resolve(redactions),
     standingChanges: async () => (await client.listChanges({ prefix: standingPrefix })).value,
     part: (digest) => log.part(digest),
     read: (path) => client.get(path),
@@ -100,6 +114,7 @@ async function sourceOf(session: Session, place: string | undefined): Promise<Ev
         throw thrown
       }),
   }
+  return { source, isPrivate }
 }
 
 /** Returns the folder if `name` is one, or is one of the files of evidence. */

@@ -23,7 +23,7 @@ export class MirrorGuard {
     const { directory, held } = this.#mirror
     const { mode } = await stat(directory)
     if (this.#hasWarned || process.platform === 'win32' || (mode & 0o001) === 0) return
-    if (!(await this.#isClosed(url, signal))) return
+    if (!(await isLogClosed(this.#session, url, signal))) return
     if (held === null) return chmod(directory, 0o700)
     this.#hasWarned = true
     this.#session.output.warn(
@@ -32,14 +32,18 @@ export class MirrorGuard {
       ),
     )
   }
+}
 
-  /** A node that guards its log refuses the request before it finds that there is no such part. */
-  async #isClosed(url: string, signal: AbortSignal): Promise<boolean> {
-    const access = anonymousLogAccess(this.#session)
-    const client = new LogClient({ url, signal, access, wait: () => Promise.resolve() })
-    return client.part('0'.repeat(64)).then(
-      () => false,
-      (thrown: unknown) => CountersignError.from(thrown).code === 'TOKEN_NEEDED',
-    )
-  }
+/** A node that guards its log refuses the request before it finds that there is no such part. */
+export async function isLogClosed(
+  session: Session,
+  url: string,
+  signal = new AbortController().signal,
+): Promise<boolean> {
+  const access = anonymousLogAccess(session)
+  const client = new LogClient({ url, signal, access, wait: () => Promise.resolve() })
+  return client.part('0'.repeat(64)).then(
+    () => false,
+    (thrown: unknown) => CountersignError.from(thrown).code === 'TOKEN_NEEDED',
+  )
 }

@@ -1,5 +1,5 @@
 /** Writes evidence for an auditor into a folder, and verifies such a folder (docs/guides/evidence.md). */
-import { createReadStream, createWriteStream } from 'node:fs'
+import { createReadStream, createWriteStream, type WriteStream } from 'node:fs'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
@@ -26,24 +26,28 @@ import {
 
 /**
  * Writes the proof, verifies it as an auditor would, and derives the other files from it. Leaves no file behind if
- * it throws or the proof is invalid. Throws INPUT_INVALID, and what `lines` throws.
+ * it throws or the proof is invalid. Throws INPUT_INVALID, and what `lines` throws. With `isPrivate`, only their owner
+ * can read the files, and the folder if it is new.
  */
 export async function writeEvidence(
   folder: string,
   lines: AsyncIterable<string>,
   trust: Trust,
+  { isPrivate }: { readonly isPrivate: boolean },
 ): Promise<EvidenceCheck> {
-  await makeEmptyFolder(folder)
+  await makeEmptyFolder(folder, isPrivate ? 0o700 : 0o777)
   const fileOf = (name: keyof typeof evidenceFiles): string =>
     path.join(folder, evidenceFiles[name])
+  const create = (name: keyof typeof evidenceFiles): WriteStream =>
+    createWriteStream(fileOf(name), { mode: isPrivate ? 0o600 : 0o666 })
   let isKept = false
   try {
-    await pipeline(ended(lines), createWriteStream(fileOf('proof')))
+    await pipeline(ended(lines), create('proof'))
     const check = await checkProofLines(linesIn(fileOf('proof')), trust)
     if (check.evidence === null || check.verdict === 'invalid') return check
-    await pipeline(csvLines(check.evidence), createWriteStream(fileOf('csv')))
-    await pipeline(differenceCsvLines(check.evidence), createWriteStream(fileOf('differences')))
-    await pipeline(reportLines(check.evidence), createWriteStream(fileOf('report')))
+    await pipeline(csvLines(check.evidence), create('csv'))
+    await pipeline(differenceCsvLines(check.evidence), create('differences'))
+    await pipeline(reportLines(check.evidence), create('report'))
     isKept = true
     return check
   } finally {
@@ -53,8 +57,9 @@ export async function writeEvidence(
   }
 }
 
-async function makeEmptyFolder(folder: string): Promise<void> {
-  const names = await mkdir(folder, { recursive: true })
+async function makeEmptyFolder(folder: string, mode: number): Promise<void> {
+  const names = await mkdir(path.dirname(folder), { recursive: true })
+    .then(() => mkdir(folder, { recursive: true, mode }))
     .then(() => readdir(folder))
     .catch((thrown: unknown) => {
       throw outputFailure(folder, thrown)

@@ -33,6 +33,7 @@ const countChanges = async (): Promise<number> => (await client.listChanges()).v
 await carry('propose', '--title=Rules', '--set-file=/sys/policies/prod=policy.json')
 await carry('person', 'groups', 'carol', '--create=auditors')
 await typed('audit monitor --once --mirror=older')
+await typed('audit export --evidence=open --since=2020-01-01')
 
 const withModes = { skip: process.platform === 'win32' && 'Windows has no modes' }
 const modeOf = async (...names: readonly string[]): Promise<number> =>
@@ -139,6 +140,19 @@ await t.test(
     t.equal(stderr.includes('chmod o-rwx'), await isOpen('older'))
   },
 )
+
+await t.test('evidence is private once the log is closed', withModes, async (t) => {
+  await mkdir(inFolder('usual'))
+  await writeFile(inFolder('usual', 'file'), '')
+  t.equal(await modeOf('open'), await modeOf('usual'))
+  t.equal(await modeOf('open', 'proof.jsonl'), await modeOf('usual', 'file'))
+  t.equal(await modeOf('q1'), 0o700)
+  await typed('audit export newer --evidence=usual --since=2020-01-01 --as=carol')
+  t.equal(await modeOf('usual'), await modeOf('open'), 'an existing folder keeps its mode')
+  for (const folder of ['q1', 'usual'])
+    for (const name of ['proof.jsonl', 'changes.csv', 'differences.csv', 'report.html'])
+      t.equal(await modeOf(folder, name), 0o600, `${folder}/${name}`)
+})
 
 await t.test(
   "an edge's new folder is private, and an older one gets a warning",
