@@ -66,20 +66,21 @@ async function showPathHistory(
       stages: await stagesOf(write, reasons),
     }),
   }))
+  const signers = await mapInGroups(candidates, (write) => whoText(write, reasons))
   const value = explained
     .map((write, at) => {
       const before = all[at + 1]?.content
       const difference = differenceLine({ writes: [{ path, before, after: write.content }] })
-      return { write, before, difference }
+      return { write, before, difference, who: signers[at] }
     })
     .filter(({ write }) => (write.stages?.at(-1) ?? write).at >= from)
   const writes = value.map(({ write, difference }) => ({ ...write, difference }))
   const { style } = output
   output.result({ path, services, writes: plainJson(writes), revision }, () =>
-    value.flatMap(({ write, before, difference }) => [
+    value.flatMap(({ write, before, difference, who }) => [
       `${style.bold(`index ${write.modRevision}`)}  ${timeText(write.at)}  ${writerText(write)}  ${escapeLine(write.title)}`,
       ...valueLines(path, before, write.content, difference),
-      ...(write.title === '' ? [] : [`  ${whoText(write)}`]),
+      ...(who === undefined ? [] : [`  ${who}`]),
       ...reasonLines('  reason', write.reason, write.title),
       ...(write.stages ?? []).map(
         ({ number, of, at }) => `  stage ${number} of ${of} began ${timeText(at)}`,
@@ -139,7 +140,10 @@ function valueLines(
   return 'value' in after ? [`  ${is}`, `  changed: ${difference}`] : [`  ${is}`]
 }
 
-function whoText({ author, approvers, modRevision, standing, isEnd }: HistoryView): string {
+/** Undefined if nothing is known, as for genesis and at an edge. */
+async function whoText(write: HistoryView, reasons: Reasons): Promise<string | undefined> {
+  const { changeId, title, author, approvers, modRevision, standing, isEnd } = write
+  if (title === '') return undefined
   const people = approvers.map(escapeLine).join(', ')
   if (isEnd === true) return people === '' ? 'its time was over' : earlyEndText(people)
   if (standing !== undefined) {
@@ -149,6 +153,8 @@ function whoText({ author, approvers, modRevision, standing, isEnd }: HistoryVie
   if (author !== '') return `by ${escapeLine(author)}, approved by ${people}`
   if (modRevision === epochStartIndex(modRevision))
     return 'rolled back by the restore of the cluster'
-  // The rollback of an unratified emergency has no signer.
-  return people === '' ? 'rolled back automatically: it was not ratified in time' : `by ${people}`
+  if (people !== '') return `by ${people}`
+  // An edge names nobody for any write, so only the change can say why this one has no signer.
+  const { hasLapsed } = await reasons.ofChange(changeId)
+  return hasLapsed === true ? 'rolled back automatically: it was not ratified in time' : undefined
 }

@@ -17,7 +17,7 @@ const undo = {
   rollback: { plan: 'inverse', by: operators(1) },
 }
 const workingDirectory = t.testdir({ 'policy.json': JSON.stringify({ format: 1, rules: [undo] }) })
-const { client, tried, countersign, propose, carry } =
+const { client, tried, countersign, propose, carry, startEdge } =
   await serveCluster(workingDirectory)
 const inFolder = (...names: readonly string[]): string => path.join(workingDirectory, ...names)
 const typed = (line: string, answers?: readonly string[]): Promise<Ran> =>
@@ -165,3 +165,16 @@ await t.test(
     t.equal(await modeOf('shared'), 0o755)
   },
 )
+
+await t.test('the history at an edge takes no redacted change for a rollback', async (t) => {
+  const { grpc } = await startEdge('history')
+  // The edge must have seen the change before it is redacted.
+  const read = async (): Promise<string> =>
+    (await typed(`history /prod/e/note --local --address=${grpc}`)).stdout
+  const pasted = await carry(...set('e/note=pasted'))
+  await carry(...set('e/note=replaced'))
+  while (!(await read()).includes('replaced')) await delay(50)
+  await carry('redact', pasted, '--reason=Pasted')
+  while ((await read()).includes('pasted')) await delay(50)
+  t.notMatch(await read(), 'rolled back')
+})

@@ -23,6 +23,8 @@ interface ChangeReasons {
   /** Absent if the change cannot be read. */
   readonly paths?: readonly Path[]
   readonly rollout?: ChangeView['rollout']
+  /** True if it was rolled back because it was not ratified in time. Absent if the change cannot be read. */
+  readonly hasLapsed?: boolean
 }
 
 type ExplainedWrite = Pick<HistoryView, 'changeId' | 'author' | 'path'>
@@ -49,6 +51,7 @@ export class Reasons {
         rollbackReason: whyRolledBack(change),
         paths: change.paths,
         rollout: change.rollout,
+        hasLapsed: change.state === 'ROLLED_BACK' && change.closed?.reason?.code === 'UNRATIFIED',
       }
     }
   }
