@@ -36,7 +36,7 @@ export function define(command: Command, open: OpenSession): void {
       const local = options.local === true
       const client = await session.client()
       if (options.wait !== undefined) {
-        const changeId = await findChangeId(client, text)
+        const changeId = await findChangeId(client, text, { local })
         await waitFor(session, [{ changeId, of: 'change' }], options.wait)
       }
       const how = { local, ...definedFields({ asker: person }) }
@@ -45,7 +45,7 @@ export function define(command: Command, open: OpenSession): void {
         claimed,
         covered,
       } = await withPrefetched(client, [text], how, async () =>
-        readRelated(session, await findChangeId(client, text), how),
+        readRelated(session, await findChangeId(client, text, { local }), how),
       )
       const { changeId } = found.change
       const others = covered.filter((one) => one !== found && !whyStranded(one.change))

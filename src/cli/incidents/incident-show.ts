@@ -28,8 +28,8 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { output, environment, resolve } = session
       const client = await session.client()
-      const changeId = await findChangeId(client, text)
       const read = { local: local === true }
+      const changeId = await findChangeId(client, text, read)
       if (wait !== undefined) await waitFor(session, [{ changeId, of: 'rollback' }], wait)
       const { value, revision } = await client.getIncident(changeId, read)
       const found = await adoptionIfKnown(client, changeId, read)

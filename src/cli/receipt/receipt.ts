@@ -32,7 +32,7 @@ export function define(command: Command, open: OpenSession): void {
       const { output, environment } = session
       const client = await session.client()
       const trust = trustInFolder(await session.cluster())
-      const changeId = await findChangeId(client, text)
+      const changeId = await findChangeId(client, text, { local: local === true })
       const bytes = await client.receipt(changeId, {
         level,
         local: local === true,

@@ -77,8 +77,8 @@ export async function readChange(
   options: OpenOptions = {},
 ): Promise<OpenChange> {
   const { clusterId, genesis } = await access.cluster()
-  const changeId = await findChangeId(client, text)
   const read = { local: options.local === true }
+  const changeId = await findChangeId(client, text, read)
   const { value: change, revision } = await client.getChange(changeId, {
     ...read,
     ...definedFields({ asker: options.asker }),
@@ -195,9 +195,15 @@ async function targetOf(
   return opened?.contentDigest === target.contentDigest ? { targetTitle: opened.body.title } : {}
 }
 
+type IdRead = Pick<OpenOptions, 'local'>
+
 /** Resolves an id, or a unique prefix of one, to the full change id. */
-export async function findChangeId(client: ClusterReads, text: string): Promise<string> {
-  const [found = ''] = await findChangeIds(client, [text])
+export async function findChangeId(
+  client: ClusterReads,
+  text: string,
+  read: IdRead = {},
+): Promise<string> {
+  const [found = ''] = await findChangeIds(client, [text], read)
   return found
 }
 
@@ -205,16 +211,24 @@ export async function findChangeId(client: ClusterReads, text: string): Promise<
 export async function findChangeIds(
   client: ClusterReads,
   texts: readonly string[],
+  read: IdRead = {},
 ): Promise<readonly string[]> {
   const found: string[] = []
   for (const given of texts.map(parseId)) {
-    found.push(isWhole(given) ? given : onlyOne(given, await idsBeginning(client, given)))
+    found.push(isWhole(given) ? given : onlyOne(given, await idsBeginning(client, given, read)))
   }
   return found
 }
 
-async function idsBeginning(client: ClusterReads, idPrefix: string): Promise<string[]> {
-  const { value: changes } = await client.listChanges({ idPrefix })
+async function idsBeginning(
+  client: ClusterReads,
+  idPrefix: string,
+  { local }: IdRead,
+): Promise<string[]> {
+  const { value: changes } = await client.listChanges({
+    idPrefix,
+    ...(local === true && { local }),
+  })
   // Older nodes ignore `idPrefix` and list all changes.
   return changes.map(({ changeId }) => changeId).filter((id) => id.startsWith(idPrefix))
 }
