@@ -12,6 +12,7 @@ import {
   levelStaysText,
   movedSince,
   raisesLevel,
+  ratifyAdvice,
   plainWords,
   isDependedOn,
   isRollbackFrozen,
@@ -302,7 +303,7 @@ function nextStep(found: OpenChange, word: DecisionWord): string {
   }
   const since = `It has been active since index ${activatedIndex}.`
   return word === 'approve' || word === 'activate'
-    ? `${since} There is nothing left to do.`
+    ? `${since} ${ratifyAdvice(found.change) ?? 'There is nothing left to do.'}`
     : `${since} ${undoAdvice(found.change)}`
 }
 

@@ -23,6 +23,7 @@ import {
   basisFacts,
   shownComments,
   planDiff,
+  ratifyAdvice,
   releaseContext,
   retypedText,
   sentencesOf,
@@ -416,7 +417,7 @@ function nextStepOf(change: ChangeView, adoption: Adoption | undefined): string 
           ].join(' ')
     case 'ACTIVE':
       return adoption === undefined || adoption.isComplete
-        ? 'It is active. There is nothing left to do.'
+        ? `It is active. ${ratifyAdvice(change) ?? 'There is nothing left to do.'}`
         : `It is active, and not known to be live: see replicas. To wait: countersign show ${id} --wait 10m`
     case 'ROLLED_BACK':
       return [

@@ -45,6 +45,10 @@ await t.test('an emergency takes one yes, and then others ratify it', async (t) 
   t.match(approved.stdout, /ACTIVE/)
   t.match(approved.stderr, /Emergency: must be ratified, or it will be rolled back/)
 
+  const late = await cs(`approve ${id} --as carol`)
+  t.match(late.stderr, `must still be ratified: countersign ratify ${id.slice(0, 8)}`)
+  t.notMatch(late.stderr, 'nothing left to do')
+
   t.match((await cs('changes')).stdout, `${id.slice(0, 8)} must be ratified`)
   t.match((await cs(`show ${id}`)).stdout, /0 of 2 from operators.*can ratify: bob, carol/)
   t.match((await json(`ratify ${id} --as alice`)).error, { code: 'SELF_APPROVAL' })
@@ -57,6 +61,7 @@ await t.test('an emergency takes one yes, and then others ratify it', async (t) 
   t.match(shown, /bob approves\n/)
   t.match(shown, /bob ratifies\n/)
   t.match((await json(`ratify ${id} --as carol`)).error, { code: 'NOTHING_TO_RATIFY' })
+  t.match((await cs(`approve ${id} --as carol`)).stderr, 'nothing left to do')
 })
 
 await t.test('one that nobody ratifies is shown as rolled back', async (t) => {

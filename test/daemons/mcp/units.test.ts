@@ -55,6 +55,16 @@ await t.test('a live change leaves nothing to do', async (t) => {
   t.same([units, next], [{ isLive: true, text: 'applied by 3 of 3' }, done])
 })
 
+await t.test('a live emergency must still be ratified', async (t) => {
+  const getChange: CountersignClient['getChange'] = async (...given) => {
+    const { value, revision } = await lone.getChange(...given)
+    const review = { ...value.explanation, state: 'open', why: '' } as const
+    return { value: { ...value, review }, revision }
+  }
+  const { next } = await call('explain_change', adoption(3), { getChange })
+  t.match(next, `must still be ratified: countersign ratify ${change.slice(0, 8)}`)
+})
+
 await t.test('a change that is not live names its stragglers, as data', async (t) => {
   const waitsFor = 'more replicas to apply it'
   const heard = adoption(3, [straggler('shop-7', 'refused', 'no\npool')], { waitsFor })

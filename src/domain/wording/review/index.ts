@@ -323,6 +323,7 @@ export {
 } from './check-findings.js'
 export {
   blockedUndoAdvice,
+  ratifyAdvice,
   rolloutAdvice,
   rolloutCommand,
   steeringAdvice,

@@ -63,3 +63,12 @@ export function blockedUndoAdvice({
   }
   return isText(machineText.templates.previousNotRolledOut, rollback.why) ? instead : undefined
 }
+
+/** For an active change. Undefined unless it is an emergency that people have not ratified yet. */
+export function ratifyAdvice({
+  changeId,
+  review,
+}: Pick<ChangeView, 'changeId' | 'review'>): string | undefined {
+  if (review === undefined || review.state === 'ratified') return undefined
+  return `As an emergency, it must still be ratified: countersign ratify ${shortId(changeId)}`
+}
