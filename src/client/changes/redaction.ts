@@ -167,6 +167,9 @@ export async function findStoppedBackups(
   if (group !== undefined && people.length === 0) return undefined
   const who =
     people.length === 0 ? 'all backups and monitors' : `the backups of ${people.join(', ')}`
-  const text = `only the group ${auditorsGroup} can then read the audit log, so ${who} would stop.`
+  const text =
+    group === undefined
+      ? `the group ${auditorsGroup} does not exist, so nobody could then read this change, fetch the audit log or export evidence, and ${who} would stop.`
+      : `only the group ${auditorsGroup} can then read the audit log, so ${who} would stop.`
   return { text, group: auditorsGroup, hasGroup: group !== undefined, people }
 }

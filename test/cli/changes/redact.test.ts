@@ -31,6 +31,16 @@ const set = (...values: readonly string[]): readonly string[] => [
 const countChanges = async (): Promise<number> => (await client.listChanges()).value.length
 
 await carry('propose', '--title=Rules', '--set-file=/sys/policies/prod=policy.json')
+
+await t.test('without the group auditors, it says that nobody could read it', async (t) => {
+  const id = await propose(...set('early=1'))
+  await countersign('withdraw', id, '--as=alice')
+  t.match(
+    (await typed(redacting(id), ['n'])).stderr,
+    /auditors does not exist, so nobody .* export evidence.*person groups NAME --create auditors/,
+  )
+})
+
 await carry('person', 'groups', 'carol', '--create=auditors')
 await typed('audit monitor --once --mirror=older')
 await typed('audit export --evidence=open --since=2020-01-01')
