@@ -32,7 +32,7 @@ const auditorsGroup = 'auditors'
 
 /** A sentence without its capital. */
 export const remainsText =
-  "the content stays on the nodes' disks and in backups, and people may have copies. If it has a secret, replace that secret wherever it works."
+  "the content stays on the nodes' disks, in backups and in the data folders of edges, and people may have copies. If it has a secret, replace that secret wherever it works. To clear an edge afterwards, stop it and delete its data folder."
 
 export function requestOfRedaction(changeId: Hex16): ChangeRequest {
   const value = { paths: [pathOfChange(changeId)], people: [], groups: [auditorsGroup] }
@@ -167,6 +167,9 @@ export async function findStoppedBackups(
   if (group !== undefined && people.length === 0) return undefined
   const who =
     people.length === 0 ? 'all backups and monitors' : `the backups of ${people.join(', ')}`
-  const text = `only the group ${auditorsGroup} can then read the audit log, so ${who} would stop.`
+  const text =
+    group === undefined
+      ? `the group ${auditorsGroup} does not exist, so nobody could then read this change, fetch the audit log or export evidence, and ${who} would stop.`
+      : `only the group ${auditorsGroup} can then read the audit log, so ${who} would stop.`
   return { text, group: auditorsGroup, hasGroup: group !== undefined, people }
 }

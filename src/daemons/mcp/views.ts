@@ -23,7 +23,9 @@ import {
   basisFacts,
   shownComments,
   planDiff,
+  ratifyAdvice,
   releaseContext,
+  retypedText,
   sentencesOf,
   shownReport,
   unevaluatedTexts,
@@ -109,14 +111,16 @@ function diffOf(
   const context = releaseContext(verified)
   const byPath = new Map(verified.map((item) => [item.path, item]))
   return diff.map((item) => {
-    const { path } = item
+    const { path, before, after, unverified } = item
     const checked = byPath.get(path)
     return (
       (checked && releaseView(checked)) ?? {
         ...valuesOf(item),
         ...definedFields({
           sentences: (described.get(path) ?? item.delivery)?.map(sentenceJson),
-          warning: context.warnings.get(path),
+          warning:
+            context.warnings.get(path) ??
+            retypedText(unverified === undefined ? before : undefined, after),
         }),
       }
     )
@@ -413,7 +417,7 @@ function nextStepOf(change: ChangeView, adoption: Adoption | undefined): string 
           ].join(' ')
     case 'ACTIVE':
       return adoption === undefined || adoption.isComplete
-        ? 'It is active. There is nothing left to do.'
+        ? `It is active. ${ratifyAdvice(change) ?? 'There is nothing left to do.'}`
         : `It is active, and not known to be live: see replicas. To wait: countersign show ${id} --wait 10m`
     case 'ROLLED_BACK':
       return [

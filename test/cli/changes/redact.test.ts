@@ -1,7 +1,8 @@
 // @integration
 /** What `redact` asks and names, and what an auditor's folder and a mirror show afterwards. */
-import { readFile, stat, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { serveCluster } from '../../server/api/access/served-cluster.js'
 import { run, type Ran } from '../terminal.js'
@@ -16,7 +17,8 @@ const undo = {
   rollback: { plan: 'inverse', by: operators(1) },
 }
 const workingDirectory = t.testdir({ 'policy.json': JSON.stringify({ format: 1, rules: [undo] }) })
-const { client, tried, countersign, propose, carry } = await serveCluster(workingDirectory)
+const { client, tried, countersign, propose, carry, startEdge } =
+  await serveCluster(workingDirectory)
 const inFolder = (...names: readonly string[]): string => path.join(workingDirectory, ...names)
 const typed = (line: string, answers?: readonly string[]): Promise<Ran> =>
   run([...line.split(' '), '--timeout=2m'], { workingDirectory, ...(answers && { answers }) })
@@ -29,8 +31,49 @@ const set = (...values: readonly string[]): readonly string[] => [
 const countChanges = async (): Promise<number> => (await client.listChanges()).value.length
 
 await carry('propose', '--title=Rules', '--set-file=/sys/policies/prod=policy.json')
+
+await t.test('without the group auditors, it says that nobody could read it', async (t) => {
+  const id = await propose(...set('early=1'))
+  await countersign('withdraw', id, '--as=alice')
+  t.match(
+    (await typed(redacting(id), ['n'])).stderr,
+    /auditors does not exist, so nobody .* export evidence.*person groups NAME --create auditors/,
+  )
+})
+
 await carry('person', 'groups', 'carol', '--create=auditors')
 await typed('audit monitor --once --mirror=older')
+await typed('audit export --evidence=open --since=2020-01-01')
+
+const withModes = { skip: process.platform === 'win32' && 'Windows has no modes' }
+const modeOf = async (...names: readonly string[]): Promise<number> =>
+  (await stat(inFolder(...names))).mode & 0o777
+
+let marks = 0
+
+/** Runs an edge until it has caught up, and returns its warnings. */
+async function runEdge(name: string): Promise<string> {
+  const mark = `marks/m${++marks}`
+  await carry(...set(`${mark}=1`))
+  const stop = new AbortController()
+  let output = ''
+  const ran = run(['edge', `--data=${name}`, '--http=127.0.0.1:0'], {
+    workingDirectory,
+    interrupt: stop.signal,
+    reader: (text) => (output += text),
+  })
+  while (!output.includes('edge at')) await delay(20)
+  const url = /edge at (\S+)\/config/.exec(output)?.[1] ?? ''
+  while (!(await fetch(`${url}/config/prod/${mark}`)).ok) await delay(50)
+  stop.abort()
+  return (await ran).stderr
+}
+
+await t.test('an edge may share its folder while everybody may read', withModes, async (t) => {
+  await mkdir(inFolder('shared'))
+  await chmod(inFolder('shared'), 0o755)
+  t.notMatch(await runEdge('shared'), 'chmod')
+})
 
 await t.test('--yes does not copy a value that is still in use', async (t) => {
   const id = await carry(...set('mail/to=jane-at-home', 'mail/port=25'))
@@ -97,7 +140,7 @@ await t.test(
 
 await t.test(
   'a new mirror of a closed log is private, and an older one gets a warning',
-  { skip: process.platform === 'win32' && 'Windows has no modes' },
+  withModes,
   async (t) => {
     const isOpen = async (name: string): Promise<boolean> =>
       ((await stat(inFolder(name))).mode & 1) > 0
@@ -107,3 +150,41 @@ await t.test(
     t.equal(stderr.includes('chmod o-rwx'), await isOpen('older'))
   },
 )
+
+await t.test('evidence is private once the log is closed', withModes, async (t) => {
+  await mkdir(inFolder('usual'))
+  await writeFile(inFolder('usual', 'file'), '')
+  t.equal(await modeOf('open'), await modeOf('usual'))
+  t.equal(await modeOf('open', 'proof.jsonl'), await modeOf('usual', 'file'))
+  t.equal(await modeOf('q1'), 0o700)
+  await typed('audit export newer --evidence=usual --since=2020-01-01 --as=carol')
+  t.equal(await modeOf('usual'), await modeOf('open'), 'an existing folder keeps its mode')
+  for (const folder of ['q1', 'usual'])
+    for (const name of ['proof.jsonl', 'changes.csv', 'differences.csv', 'report.html'])
+      t.equal(await modeOf(folder, name), 0o600, `${folder}/${name}`)
+})
+
+await t.test(
+  "an edge's new folder is private, and an older one gets a warning",
+  withModes,
+  async (t) => {
+    t.notMatch(await runEdge('edges/new'), 'chmod')
+    t.equal(await modeOf('edges', 'new'), 0o700)
+    for (const when of ['when it hears of a redaction', 'at its next start'])
+      t.match(await runEdge('shared'), /chmod o-rwx \S+shared/, when)
+    t.equal(await modeOf('shared'), 0o755)
+  },
+)
+
+await t.test('the history at an edge takes no redacted change for a rollback', async (t) => {
+  const { grpc } = await startEdge('history')
+  // The edge must have seen the change before it is redacted.
+  const read = async (): Promise<string> =>
+    (await typed(`history /prod/e/note --local --address=${grpc}`)).stdout
+  const pasted = await carry(...set('e/note=pasted'))
+  await carry(...set('e/note=replaced'))
+  while (!(await read()).includes('replaced')) await delay(50)
+  await carry('redact', pasted, '--reason=Pasted')
+  while ((await read()).includes('pasted')) await delay(50)
+  t.notMatch(await read(), 'rolled back')
+})

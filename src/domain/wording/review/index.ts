@@ -330,6 +330,7 @@ export {
 } from './check-findings.js'
 export {
   blockedUndoAdvice,
+  ratifyAdvice,
   rolloutAdvice,
   rolloutCommand,
   steeringAdvice,
