@@ -173,7 +173,9 @@ await t.test('a pipeline joins in its repository, and is told what to store', as
     key: { uses: { length: 1, 0: 'propose' }, state: 'active' },
   })
   t.equal(readFileSync(path.join(homes, 'repo', key, '../.gitignore'), 'utf8'), '*\n')
-  t.notOk(existsSync(path.join(homes, 'repo', '.config')), 'the folder is not listed')
+  // The user's folder has only what commands have learned about the nodes.
+  const own = readdirSync(path.join(homes, 'repo', '.config', 'countersign'))
+  t.strictSame(own, ['.nodes'], 'the folder is not listed')
 })
 
 await t.test('invite warns of an agent that no rule lets propose', async (t) => {
