@@ -66,6 +66,7 @@ export {
   checkRedactable,
   findCopies,
   findKept,
+  hasReplacedValue,
   findStoppedBackups,
   remainsText,
   requestOfRedaction,
