@@ -12,7 +12,7 @@ import {
   type Path,
 } from '../../../core/approval/index.js'
 import { caches } from '../../../base/caches.js'
-import { isSealedName, isSecretName } from '../../../base/secret-names.js'
+import { hasSecretWord, isSealedName, isSecretName } from '../../../base/secret-names.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { Edit, Finding } from '../subject.js'
 import { findSecurityFaults } from './find-faults.js'
@@ -120,7 +120,7 @@ function mayBeSecret(path: string, value: Scalar): boolean {
 }
 
 function scan(path: string, value: Scalar): boolean {
-  const isNamed = isSealedName(nameOf(path), String(value))
+  const isNamed = isSealedName(nameOf(path), String(value)) || isAmongPasswords(path, value)
   // A secret of only digits is parsed as a number.
   if (typeof value === 'number') return isNamed && String(value).length >= 4
   if (plainSecretsIn('', value).size > 0 || hasTokenFormat(value)) return true
@@ -131,6 +131,12 @@ function scan(path: string, value: Scalar): boolean {
   }
   return isReported(edits)
 }
+
+/** The members of `passwords` are named after their users. Such a mapping can also hold rules, as `algorithm: argon2id`. */
+const isAmongPasswords = (path: string, value: Scalar): boolean =>
+  /\/passwords\/[^/]+$/i.test(path) &&
+  hasSecretWord(`password ${nameOf(path)}`) &&
+  /^(?=.*\d)(?=.*[a-z])\S{8,}$/i.test(String(value).slice(0, 200))
 
 /** Values that are no secret even under a secret's name. */
 const noSecret = /^(none|null|file|env|vault|yes|no|on|off|true|false)?$/i

@@ -58,6 +58,14 @@ await t.test('identifiers and references pass', async (t) => {
   for (const [name, value] of Object.entries(harmless)) t.notOk(addsSecret(at(name), value), name)
 })
 
+await t.test('the members of `passwords` are secrets, unless they are rules', async (t) => {
+  t.ok(isSealedByImport(at('passwords/ops'), 'winter2027'))
+  t.ok(addsSecret(at('passwords'), { ops: 'winter2027' }))
+  const rules = { algorithm: 'argon2id', min_length: 12, rotation: 'quarterly' }
+  for (const [name, value] of Object.entries(rules))
+    t.notOk(addsSecret(at(`passwords/${name}`), value), name)
+})
+
 await t.test('an edit beside an active secret passes, and a further secret does not', async (t) => {
   const file = `port: 80\nhook: ${webhook}\n`
   t.notOk(addsSecret(at('app.yaml'), file.replace('80', '81'), file))
