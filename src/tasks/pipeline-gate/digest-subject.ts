@@ -14,10 +14,10 @@ import {
   type DeploymentKey,
 } from '../../domain/deployments/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
-import { revocationIn, type Order } from '../../domain/wording/review/index.js'
+import { revocationIn } from '../../domain/wording/review/index.js'
 import { asksFor, readStatus } from './deployment-status.js'
 import { findApprovedMeanwhile } from './other-artifacts.js'
-import type { Approved, Subject } from './subject.js'
+import type { Approved, Subject, Precedence } from './subject.js'
 import { planTitle, titleFor } from './titles.js'
 
 export function digestClaim(requested: DeploymentKey & Pick<Deployment, 'plan'>): Claim {
@@ -53,7 +53,7 @@ async function warnOfGoingBack(
   {
     hasVersions,
     compare,
-  }: { readonly hasVersions: boolean; readonly compare: (other: Hex16) => Promise<Order> },
+  }: { readonly hasVersions: boolean; readonly compare: (other: Hex16) => Promise<Precedence> },
 ): Promise<readonly string[]> {
   const prefix = `${deploymentsPrefix}${target}/`
   const listed = await client.list(prefix).catch(ignoreFailure)
@@ -80,6 +80,11 @@ async function warnOfGoingBack(
       return [`warning: ${name} was proposed later, and is already approved for ${target}, ${end}`]
     const order = await compare(entry.changeId)
     if (order === 'older') return [`A newer version was approved since: ${name}, ${end}`]
+    if (order === 'has-overtaken') {
+      return [
+        `This version has overtaken ${name}, whose gate refuses it. If that was deployed all the same, as with --again, deploying this one replaces it.`,
+      ]
+    }
     if (order === 'unknown')
       return [`warning: ${name} may be newer, and is approved for ${target} too, ${end}`]
   }

@@ -33,7 +33,6 @@ import {
   whyStranded,
   withdrawalComment,
   withReason,
-  type Order,
 } from '../../domain/wording/review/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { ancestorsToSign, compareVersions, type Clone } from './ancestry.js'
@@ -53,7 +52,15 @@ import {
 } from './outdated.js'
 import { changeIdFor, readRestrictedBasis, type IdBasis, type Proposal } from './proposal.js'
 import { replaceOlder } from './replace-older.js'
-import type { Approved, GateIdentity, Obstacle, Standing, Subject, Unrequested } from './subject.js'
+import type {
+  Approved,
+  GateIdentity,
+  Obstacle,
+  Standing,
+  Subject,
+  Unrequested,
+  Precedence,
+} from './subject.js'
 import { Versions, type Version, type VersionContext } from './versions.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { mayQuote, readRestrictions, Reasons } from '../../client/changes/index.js'
@@ -430,8 +437,8 @@ export class Gate {
     return { receipt, approval }
   }
 
-  async #compare(own: Hex16, other: Hex16): Promise<Order> {
-    if (await this.#hasOvertaken(own, other)) return 'newer'
+  async #compare(own: Hex16, other: Hex16): Promise<Precedence> {
+    if (await this.#hasOvertaken(own, other)) return 'has-overtaken'
     const read = async (changeId: Hex16): Promise<Version> =>
       askedAs(this.#versions, await this.#versions.read(changeId))
     return compareVersions(this.#context.clone, await read(own), await read(other))

@@ -25,9 +25,12 @@ export interface Subject extends Claim {
   readonly remarks: (
     client: CountersignClient,
     approval: Pick<Approved, 'changeId' | 'revision'>,
-    compare: (other: Hex16) => Promise<Order>,
+    compare: (other: Hex16) => Promise<Precedence>,
   ) => Promise<readonly string[]>
 }
+
+/** `has-overtaken` means that the other version took effect later, and that its gate refuses it in favour of this one. */
+export type Precedence = Order | 'has-overtaken'
 
 export interface GateIdentity {
   readonly client: Pick<CountersignClient, 'getChange' | 'history' | 'listChanges'>

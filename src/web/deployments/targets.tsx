@@ -66,7 +66,9 @@ export function Targets({
             ]}
             rows={current.flatMap((one) => [
               one,
-              ...overtaken.filter(({ target }) => target === one.target),
+              ...overtaken.filter(
+                ({ target, overtakenBy }) => target === one.target && overtakenBy === one.changeId,
+              ),
             ])}
             keyOf={keyOf}
           />

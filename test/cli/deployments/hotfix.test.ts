@@ -357,9 +357,14 @@ for (const way of ['a hotfix', 'an ordinary change']) {
     const rerun = await gate(`${prod(fast)} --commit 2222222`)
     t.equal(rerun.exit, 0)
     t.notMatch(rerun.stderr, 'may go back')
+    t.match(rerun.stderr, /has overtaken.*--again/s)
     const { stdout, stderr } = await as('bob', 'deployments prod')
     t.match(stdout, `overtaken by ${short(-1)} (shop ${fast.split('@')[1]?.slice(0, 19)})`)
     t.match(stderr, 'Check what runs there')
+    await gate(prod(image(3).replace('/shop:', '/worker:')))
+    await twice('approve')
+    const later = await as('bob', 'deployments prod')
+    t.match(later, { stdout: 'worker', stderr: 'Check what runs there' }, 'beside another artifact')
   })
 }
 

@@ -63,16 +63,20 @@ export function markDeployments(
 
 /**
  * Returns for each target the latest version that the gate lets through, and the versions that it has overtaken and
- * that took effect last. `deployments` has the newest first.
+ * that took effect last. Another artifact of the target does not hide such a pair. `deployments` has the newest first.
  */
 export function currentAmong(
   deployments: readonly MarkedDeployment[],
 ): Readonly<Record<'current' | 'overtaken', readonly MarkedDeployment[]>> {
   const holding = deployments.filter(({ state }) => state === 'active')
   const targets = [...groupedBy(holding, ({ target }) => target).values()]
-  const current = targets.flatMap((rows) =>
-    rows.slice(0, 1).map((latest) => overtakerOf(latest, rows) ?? latest),
-  )
+  const current = targets.flatMap((rows) => {
+    const [latest, ...others] = [...groupedBy(rows, thingOf).values()].flatMap((versions) =>
+      versions.slice(0, 1).map((last) => ({ last, ahead: overtakerOf(last, versions) })),
+    )
+    const contested = others.flatMap(({ ahead }) => ahead ?? [])
+    return latest === undefined ? [] : [latest.ahead ?? latest.last, ...contested]
+  })
   const overtaken = holding.filter((row) => overtakerOf(row, current) !== undefined)
   return { current, overtaken }
 }

@@ -134,7 +134,7 @@ export const deploymentsAnswer = objectOf<DeploymentsAnswer>({
   deployments: listOf(deployment),
   current: explained(
     listOf(deployment),
-    'The latest approval that holds and is not overtaken, for each target.',
+    'The latest approval that holds and is not overtaken, for each target. Other artifacts of a target follow if they have overtaken a version.',
   ),
   overtaken: explained(
     listOf(deployment),
