@@ -179,7 +179,7 @@ export async function readPlan(file: string, { forTrials = false } = {}): Promis
     taken.set(serve.tokenFile, 'the token file')
   }
   const planned = (serve && !fields.has('files') ? [] : fields.list('files')).map((item, index) =>
-    entryOf(new Fields(item, `files[${index}]`), folder),
+    entryOf(new Fields(item, `files[${index}]`), folder, serve?.prefixes ?? []),
   )
   for (const { source } of planned) if ('file' in source) taken.set(source.file, 'a template')
   const checkGiven = fields.any('check')
@@ -204,12 +204,7 @@ export async function readPlan(file: string, { forTrials = false } = {}): Promis
       template:
         'file' in source
           ? parseTemplate(await readTemplate(source.file), source.name, to)
-          : wholeFile({
-              ...source,
-              to,
-              allowEmpty,
-              hasPort: serve !== undefined && source.from.endsWith('/'),
-            }),
+          : wholeFile({ ...source, to, allowEmpty }),
       ...(mode !== undefined && { mode }),
     })),
   )
@@ -240,7 +235,8 @@ export async function readPlan(file: string, { forTrials = false } = {}): Promis
 
 interface FileEntry {
   readonly source:
-    { readonly file: string; readonly name: string } | Pick<WholeFile, 'from' | 'shared' | 'format'>
+    | { readonly file: string; readonly name: string }
+    | Pick<WholeFile, 'from' | 'shared' | 'format' | 'omitsFlags'>
   readonly to: string
   readonly mode: number | undefined
   readonly allowEmpty: boolean
@@ -249,10 +245,11 @@ interface FileEntry {
   readonly place: string
 }
 
-function entryOf(fields: Fields, folder: string): FileEntry {
+/** `served` are the prefixes of the local port. */
+function entryOf(fields: Fields, folder: string, served: readonly string[]): FileEntry {
   const place = fields.place('to')
   const to = resolvePath(folder, place, fields.text('to'))
-  const source = fields.has('from') ? fromOf(fields, to) : templateOf(fields, folder)
+  const source = fields.has('from') ? fromOf(fields, to, served) : templateOf(fields, folder)
   const mode = modeOf(fields)
   const allowEmpty = isSet(fields, 'allowEmpty')
   const ignoreDrift = isSet(fields, 'ignoreDrift')
@@ -271,7 +268,7 @@ function templateOf(fields: Fields, folder: string): FileEntry['source'] {
   return { name, file: resolvePath(folder, fields.place('template'), name) }
 }
 
-function fromOf(fields: Fields, to: string): FileEntry['source'] {
+function fromOf(fields: Fields, to: string, served: readonly string[]): FileEntry['source'] {
   const isList = Array.isArray(fields.any('from'))
   const places = (isList ? fields.texts('from') : [fields.text('from')]).map(escapeNames)
   const [from = '', ...shared] = places
@@ -293,7 +290,23 @@ function fromOf(fields: Fields, to: string): FileEntry['source'] {
   if (isNeeded && !known.some((each) => each === format)) {
     throw badInput(`${fields.place('format')} must be one of ${known.join(', ')}.`)
   }
-  return { from, ...(shared.length > 0 && { shared }), format }
+  const omitsFlags =
+    isPrefix &&
+    !takesFlags(
+      fields,
+      places.some((place) => served.includes(place)),
+    )
+  return { from, ...(shared.length > 0 && { shared }), format, omitsFlags }
+}
+
+/** One program fails on a section `flags`, and another reads its own settings from one, so the plan must say. */
+function takesFlags(fields: Fields, areServed: boolean): boolean {
+  if (fields.has('flags')) return isSet(fields, 'flags')
+  if (!areServed) return true
+  throw badInput(
+    `${fields.place('flags')} is missing, and the local port serves the same prefix.`,
+    'Add `flags: false` to that entry to keep the folders flags/ and public-flags/ out of the file, or `flags: true` if the program reads them from it.',
+  )
 }
 
 /** An agent that returned to an earlier release by itself would be denied by the webhook, so `revertAfter` is here too. */

@@ -3,7 +3,7 @@ import { isLayoutPath, listOfPart, pathOfName, placesOf } from '../../core/appro
 import { failure } from '../../base/failures.js'
 import { covers } from '../../base/prefixes.js'
 import { sealedIn } from '../../client/api/secrets/sealed-mark.js'
-import { besidePort, flagFoldersOf } from '../../domain/flags/index.js'
+import { flagFoldersOf, withoutFlags } from '../../domain/flags/index.js'
 import type { FindingPlace } from '../../domain/wording/review/index.js'
 import {
   formatOf,
@@ -27,28 +27,28 @@ export interface WholeFile {
   /** If undefined, a string is written as it is, and anything else in the format of the extension of `to`. */
   readonly format: SettingsFormat | undefined
   readonly allowEmpty: boolean
-  /** True if `from` is a prefix and the plan has a local port. The program then takes its flags from there. */
-  readonly hasPort?: boolean
+  /** True if the file leaves out the flags of its prefixes. */
+  readonly omitsFlags?: boolean
 }
 
 export function wholeFile(file: WholeFile): Template {
-  const { from, shared, hasPort = false } = file
+  const { from, shared, omitsFlags = false } = file
   const mayMean = from.endsWith('/') ? [] : [`${from}/`]
   const render: Template['render'] = (values, _warn, secrets) => {
     refuseUnset(file, settingsIn(file, values))
     const isBinary = secrets?.get(from)?.kind === 'binary'
     const as = isBinary ? (file.format ?? 'text') : formatFor(file, values)
-    return deliver({ from, shared, as, file: file.to, hasPort }, values, secrets)
+    return deliver({ from, shared, as, file: file.to, omitsFlags }, values, secrets)
   }
   const form = file.format ?? `text-or-${formatOf(file.to) ?? 'text'}`
   return {
     reads: placesOf(file),
-    ...(hasPort && { leftOut: flagFoldersOf(placesOf(file)) }),
+    ...(omitsFlags && { leftOut: flagFoldersOf(placesOf(file)) }),
     inputs: [
       {
         from,
         ...(shared && { shared }),
-        as: hasPort ? form + besidePort : form,
+        as: omitsFlags ? form + withoutFlags : form,
         isOptional: file.allowEmpty,
       },
     ],
@@ -116,7 +116,7 @@ function refuseUnset(file: WholeFile, values: Values): void {
     'Check the path: a prefix ends in /, and a value does not. For an empty file, add allowEmpty: true to its entry in the plan.'
   const why = failure(
     'UNKNOWN_PATH',
-    `Nothing is set at ${paths.join(' or ')}, so the file would be empty.`,
+    `Nothing${file.omitsFlags === true ? ' but flags' : ''} is set at ${paths.join(' or ')}, so the file would be empty.`,
     next,
   )
   throw new Undeliverable(why, { paths })

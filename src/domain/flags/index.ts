@@ -11,7 +11,7 @@ export { flagsFolder, hasVariants, publicFlagsFolder } from './flag.js'
 export type { Rule, Targeted } from './flag.js'
 export { joinFolder, type KnownValues } from './folder.js'
 export {
-  besidePort,
+  withoutFlags,
   flagFoldersOf,
   isLiveInput,
   liveInputsOf,

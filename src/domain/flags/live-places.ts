@@ -5,8 +5,8 @@ import { flagsFolder, publicFlagsFolder } from './flag.js'
 /** Released nodes find nothing to check in an optional input of an unknown form. */
 const live = 'live'
 
-/** Ends the form of an input that leaves out the flags, because a local port serves them. */
-export const besidePort = '-beside-port'
+/** Ends the form of an input that leaves out the flags. */
+export const withoutFlags = '-without-flags'
 
 export const flagFoldersOf = (prefixes: readonly string[]): readonly string[] =>
   prefixes.flatMap((prefix) => [prefix + flagsFolder, prefix + publicFlagsFolder])

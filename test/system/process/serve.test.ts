@@ -187,7 +187,7 @@ await t.test('a sidecar loses its only flag when that is rolled back', async (t)
 await t.test('beside files, the port has what the service has loaded', async (t) => {
   const files = [
     { from: '/prod/shop/POOL', to: 'pool.txt' },
-    { from: '/prod/shop/', to: 'shop.json' },
+    { from: '/prod/shop/', to: 'shop.json', flags: false },
   ]
   const reload = ['sh', '-c', 'cat pool.txt >>reloads; ! grep -q 3 pool.txt']
   writeFileSync(
@@ -205,6 +205,22 @@ await t.test('beside files, the port has what the service has loaded', async (t)
   await carry(mode('f'))
   await untilServed('flags/mode', 'f')
   t.equal(await untilServed('POOL', 2), 2, 'it has rejected the 3')
+})
+
+await t.test('a plan says whether the file of a served prefix has the flags', async (t) => {
+  const once = (more: object) => {
+    const files = [{ from: '/prod/shop/', to: 'own.json', ...more }]
+    writeFileSync(
+      beside('work', 'own-plan.json'),
+      JSON.stringify({ service: 'shop', serve, files }),
+    )
+    return start(t, 'agent', 'own-plan.json', '--once', ...joined)
+  }
+  const silent = once({})
+  t.not(await silent.ended, 0)
+  t.match(silent.output(), 'files[0].flags is missing')
+  t.equal(await once({ flags: true }).ended, 0)
+  t.match(JSON.parse(readFileSync(beside('work', 'own.json'), 'utf8')), { flags: { mode: 'f' } })
 })
 
 await t.test('both start while the cluster is down', async (t) => {

@@ -67,8 +67,8 @@ export interface FileReading {
   readonly file?: string
   /** The name of a ConfigMap. */
   readonly name?: string | undefined
-  /** True if the program gets its flags from a local port, so that the file of a prefix leaves them out. */
-  readonly hasPort?: boolean
+  /** True if the file leaves out the flags of its prefixes. */
+  readonly omitsFlags?: boolean
 }
 
 export type Reading = EnvironmentReading | FileReading
@@ -200,12 +200,12 @@ export function startBytesOf(
   return texts.reduce((sum, text) => sum + Buffer.byteLength(text) + bytesPerText, 0)
 }
 
-/** Returns the values without the flags, if a local port serves those. */
+/** Returns the values without the flags, if the reading omits those. */
 export function settingsIn(
-  reading: Pick<Reading, 'from' | 'shared' | 'hasPort'>,
+  reading: Pick<FileReading, 'from' | 'shared' | 'omitsFlags'>,
   values: Values,
 ): Values {
-  if (reading.hasPort !== true) return values
+  if (reading.omitsFlags !== true) return values
   const folders = flagFoldersOf(placesOf(reading))
   return new Map([...values].filter(([path]) => !covers(folders, path)))
 }
@@ -213,7 +213,7 @@ export function settingsIn(
 function environmentOf(reading: EnvironmentReading, values: Values): Environment {
   const { allowed = [], inherited = [], command = [], systemBytesMax } = reading
   const environment = new Map(inherited)
-  const settings = settingsIn(reading, values)
+  const settings = settingsIn({ ...reading, omitsFlags: reading.hasPort === true }, values)
   // The port serves all values as one tree, so the flags must fit into it too.
   if (reading.hasPort === true) joinedTreeOf(placesOf(reading), values)
   for (const { name, text, place } of placedVariablesOf(

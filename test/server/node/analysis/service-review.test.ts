@@ -147,10 +147,10 @@ await t.test('values are tried as the service reads them', async (t) => {
   t.match(await env.said({ set: { '/prod/shop/db_host': null } }), `${stops}Nothing would be set`)
 })
 
-await t.test('a file beside a local port need not take the flags', async (t) => {
+await t.test('a file without the flags need not be able to hold them', async (t) => {
   const [alone, beside] = [
     cluster(files('/prod/shop/', 'text-or-toml')),
-    cluster(files('/prod/shop/', 'text-or-toml-beside-port')),
+    cluster(files('/prod/shop/', 'text-or-toml-without-flags')),
   ]
   t.match(await alone.said(put({ 'flags/a': null })), stops)
   t.equal(await beside.said(put({ 'flags/a': null })), '')

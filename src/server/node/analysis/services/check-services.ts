@@ -12,7 +12,7 @@ import {
 import { eachInSteps } from '../../../../base/lists-in-steps.js'
 import { pushAll } from '../../../../base/lists.js'
 import { paced } from '../../../../base/pacing.js'
-import { besidePort, isLiveInput, livePlacesOf } from '../../../../domain/flags/index.js'
+import { withoutFlags, isLiveInput, livePlacesOf } from '../../../../domain/flags/index.js'
 import type { ChangeScene, Writes } from '../../../../domain/queries/index.js'
 import { checkParts } from './check-parts.js'
 import { findLockOut, findStrandedSecrets, findUnverifiable, isRetired } from './check-rights.js'
@@ -157,7 +157,7 @@ function inputsOf(
   if (mode?.kind === 'files') return (mode.inputs ?? []).filter((input) => !isLiveInput(input))
   if (mode === undefined && after.services.get(person ?? '')?.status !== 'active') return []
   const settings = reads.filter((from) => mode !== undefined || !from.startsWith(deploymentsPrefix))
-  const environment = livePlacesOf(mode).length > 0 ? `environment${besidePort}` : 'environment'
+  const environment = livePlacesOf(mode).length > 0 ? `environment${withoutFlags}` : 'environment'
   const inputs = settings.map((from) => ({
     from,
     as: mode?.kind === 'library' || !from.endsWith('/') ? 'any' : environment,

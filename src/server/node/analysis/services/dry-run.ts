@@ -22,12 +22,12 @@ import type { ChangeScene, ReadFilter } from '../../../../domain/queries/index.j
 import type { Json } from '../../../../core/signing/index.js'
 import type { EntryContent } from '../../../../core/state-machine/index.js'
 import { checkClashes, type ChangedValues, type Switch, type Values } from './clashes.js'
-import { besidePort } from '../../../../domain/flags/index.js'
+import { withoutFlags } from '../../../../domain/flags/index.js'
 import type { Cause } from './faults.js'
 import { flatWeightOf, type Contents } from './stored-values.js'
 
 interface Demand {
-  /** `as` may also be `environment`, and may end in {@link besidePort}. */
+  /** `as` may also be `environment`, and may end in {@link withoutFlags}. */
   readonly input: FileInput
   readonly allowed: readonly string[]
 }
@@ -166,8 +166,8 @@ function findFault(
   const { from, shared } = input
   const value = values.get(from)
   if (value === undefined && !from.endsWith('/')) return undefined
-  const hasPort = input.as.endsWith(besidePort)
-  const form = hasPort ? input.as.slice(0, -besidePort.length) : input.as
+  const omitsFlags = input.as.endsWith(withoutFlags)
+  const form = omitsFlags ? input.as.slice(0, -withoutFlags.length) : input.as
   const isText = form.startsWith('text-or-') && typeof value === 'string'
   const name = isText ? 'text' : form.replace(/^text-or-/, '')
   const as = name === 'environment' ? name : settingsFormats.find((format) => format === name)
@@ -178,7 +178,9 @@ function findFault(
     return { paths: [from], why, advice: 'Change the value, or first change the template.' }
   }
   const fault = findUndeliverable(
-    as === 'environment' ? { from, shared, as, allowed, hasPort } : { from, shared, as, hasPort },
+    as === 'environment'
+      ? { from, shared, as, allowed, hasPort: omitsFlags }
+      : { from, shared, as, omitsFlags },
     withStandIns(values),
   )
   if (fault === null) return undefined
