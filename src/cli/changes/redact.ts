@@ -11,7 +11,6 @@ import {
   findCopies,
   findKept,
   findStoppedBackups,
-  hasReplacedValue,
   remainsText,
   requestOfRedaction,
   type Copies,
@@ -60,37 +59,30 @@ export function define(command: Command, open: OpenSession): void {
         return proposeAfterRewrites(session, request, async (paths) => {
           const plan = await planRewriteOfPaths(client, clusterId, paths)
           const kept = findKept(change, clusterId, plan.entries)
-          const unclear = kept.filter((path) => !covers(options.notSecret ?? [], path))
-          await confirmKept(session, unclear, hasReplacedValue(change, clusterId, kept))
+          await confirmKept(session, kept, options.notSecret ?? [])
           return plan
         })
       })
     })
 }
 
-/**
- * A secret that is written again needs a further redaction. So `--yes` covers this only if another value of the
- * change is no longer in use.
- */
+/** `--yes` does not cover this, because a secret that is written again needs a further redaction. */
 async function confirmKept(
   session: Session,
-  unclear: readonly string[],
-  hasReplaced: boolean,
+  kept: readonly string[],
+  notSecret: readonly string[],
 ): Promise<void> {
+  const unclear = kept.filter((path) => !covers(notSecret, path))
   if (unclear.length === 0) return
-  const text = `change's values at ${firstFew(unclear, pathsShownMax)} are still in use. They would be copied into a new change, and stay readable.`
-  if (hasReplaced && session.options.yes === true) {
-    session.output.warn(escapeLine(`the ${text}`))
-    return
-  }
+  const text = `The change's values at ${firstFew(unclear, pathsShownMax)} are still in use. They would be copied into a new change, and stay readable.`
   if (mayAsk(session)) {
-    session.output.note(escapeLine(`The ${text}`))
+    session.output.note(escapeLine(text))
     const answer = await session.environment.ask('May all of them stay readable? [y/N] ')
     if (/^y(es)?$/i.test(answer?.trim() ?? '')) return
   }
   throw failure(
     'SPLITS_CHANGE',
-    `The ${text} Nothing was proposed.`,
+    `${text} Nothing was proposed.`,
     'First replace the value that you want to hide. For the others, add --not-secret with their path, or a prefix that ends with "/".',
     { paths: unclear },
   )
@@ -120,4 +112,4 @@ const remarks = `
 Once it is approved, nobody but the group auditors can read the values, title,
 reason and comments of the change. Who approved it stays visible. Values of the
 change that are still in use are proposed again first, and stay readable. You are
-asked about them. --yes answers that only if a value of the change is replaced.`
+asked about them, and --yes does not answer that.`

@@ -66,7 +66,6 @@ export {
   checkRedactable,
   findCopies,
   findKept,
-  hasReplacedValue,
   findStoppedBackups,
   remainsText,
   requestOfRedaction,

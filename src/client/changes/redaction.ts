@@ -73,18 +73,6 @@ export function findKept(
   )
 }
 
-/** Returns true if the change has a plain value at a path that is not among those `kept`. */
-export function hasReplacedValue(
-  change: ChangeView,
-  clusterId: Hex32,
-  kept: readonly Path[],
-): boolean {
-  const inUse = new Set(kept)
-  return writesOf(change, clusterId).some(
-    ([path, content]) => 'value' in content && !isLayoutPath(path) && !inUse.has(path),
-  )
-}
-
 export interface Copies {
   readonly found: readonly { readonly changeId: Hex16; readonly paths: readonly Path[] }[]
   /** Set if the search is incomplete. A sentence without its capital. */

@@ -75,7 +75,7 @@ await t.test('an edge may share its folder while everybody may read', withModes,
   t.notMatch(await runEdge('shared'), 'chmod')
 })
 
-await t.test('--yes copies values that are in use only once another is replaced', async (t) => {
+await t.test('--yes does not copy a value that is still in use', async (t) => {
   const id = await carry(...set('mail/to=jane-at-home', 'mail/port=25'))
   const before = await countChanges()
   for (const more of ['', ' --not-secret=/prod/mail/port'])
@@ -83,9 +83,7 @@ await t.test('--yes copies values that are in use only once another is replaced'
   t.match((await typed(redacting(id), ['n'])).asked, [/stay readable/])
   t.equal(await countChanges(), before)
   await carry(...set('mail/to=desk'))
-  t.match(await typed(`${redacting(id)} --yes`), { exit: 0, stderr: /mail\/port are still in use/ })
-  const titled = await carry(...set('desk/port=25'))
-  t.equal((await typed(`${redacting(titled)} --yes --not-secret=/prod/desk/`)).exit, 0)
+  t.equal((await typed(`${redacting(id)} --yes --not-secret=/prod/mail/`)).exit, 0)
 })
 
 await t.test('an open change is refused before anything else', async (t) => {
