@@ -74,21 +74,21 @@ async function warnOfGoingBack(
     // The name of a file does not tell whether it is another thing, and nobody should undo a hotfix unawares.
     return found?.isProposedLater === true && (!hasVersions || found.isEmergency)
   })
+  let overtaken: string | undefined
   for (const { entry, name, isVersion } of suspects.slice(0, comparedMax)) {
     const end = `in change ${shortId(entry.changeId)}. Deploying this one may go back.`
     if (!isVersion)
       return [`warning: ${name} was proposed later, and is already approved for ${target}, ${end}`]
     const order = await compare(entry.changeId)
     if (order === 'older') return [`A newer version was approved since: ${name}, ${end}`]
-    if (order === 'has-overtaken') {
-      return [
-        `This version has overtaken ${name}, whose gate refuses it. If that was deployed all the same, as with --again, deploying this one replaces it.`,
-      ]
-    }
+    if (order === 'has-overtaken') overtaken ??= name
     if (order === 'unknown')
       return [`warning: ${name} may be newer, and is approved for ${target} too, ${end}`]
   }
-  return []
+  if (overtaken === undefined) return []
+  return [
+    `This version has overtaken ${overtaken}, whose gate refuses it. If that was deployed all the same, as with --again, deploying this one replaces it.`,
+  ]
 }
 
 /** The name without its registry and tag: `till` for `registry.example/till:7`. */

@@ -368,6 +368,17 @@ for (const way of ['a hotfix', 'an ordinary change']) {
   })
 }
 
+await inNewCluster('an overtaken version does not hide the warning of a newer one', async (t) => {
+  await gate(both(image(1)))
+  await twice('approve')
+  for (const version of [2, 3]) {
+    await gate(prod(image(version)))
+    await twice('approve')
+  }
+  await pass(1)
+  t.match(await gate(prod(image(2))), { exit: 0, stderr: /shop:1\.3.*may go back/s })
+})
+
 await inNewCluster('a version that is newer than the hotfix is not overtaken', async (t) => {
   await gate(prod(image(1)))
   await gate(both(image(2)))
