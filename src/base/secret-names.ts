@@ -108,6 +108,14 @@ export function mayHoldSecret(name: string): boolean {
   return !describing.test(spaced(name)) && (isPinName(name) || mentionsSecret(name))
 }
 
+/** The last words of settings about passwords. Words that can name an account, such as `backend`, are not among them. */
+const passwordRule =
+  /\b(algorithm|hash|hasher|encoder|scheme|method|format|pattern|regex|policy|table|file|path|dir|url|ttl|age|expiry|lifetime)$/
+
+export function isPasswordRule(name: string): boolean {
+  return passwordRule.test(spaced(name))
+}
+
 /** Decides whether a message may quote a value. It takes a name or any other text. */
 export function mentionsSecret(text: string): boolean {
   return mention.test(text) || isSecretName(text)

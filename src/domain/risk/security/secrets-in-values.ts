@@ -12,7 +12,7 @@ import {
   type Path,
 } from '../../../core/approval/index.js'
 import { caches } from '../../../base/caches.js'
-import { hasSecretWord, isSealedName, isSecretName } from '../../../base/secret-names.js'
+import { isPasswordRule, isSealedName, isSecretName } from '../../../base/secret-names.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { Edit, Finding } from '../subject.js'
 import { findSecurityFaults } from './find-faults.js'
@@ -135,7 +135,7 @@ function scan(path: string, value: Scalar): boolean {
 /** The members of `passwords` are named after their users. Such a mapping can also hold rules, as `algorithm: argon2id`. */
 const isAmongPasswords = (path: string, value: Scalar): boolean =>
   /\/passwords\/[^/]+$/i.test(path) &&
-  hasSecretWord(`password ${nameOf(path)}`) &&
+  !isPasswordRule(nameOf(path)) &&
   /^(?=.*\d)(?=.*[a-z])\S{8,}$/i.test(String(value).slice(0, 200))
 
 /** Values that are no secret even under a secret's name. */

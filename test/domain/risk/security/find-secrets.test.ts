@@ -59,9 +59,19 @@ await t.test('identifiers and references pass', async (t) => {
 })
 
 await t.test('the members of `passwords` are secrets, unless they are rules', async (t) => {
-  t.ok(isSealedByImport(at('passwords/ops'), 'winter2027'))
+  for (const user of ['ops', 'backend', 'svc_manager', 'api-user-id', 'storage'])
+    t.ok(isSealedByImport(at(`passwords/${user}`), 'winter2027'), user)
   t.ok(addsSecret(at('passwords'), { ops: 'winter2027' }))
-  const rules = { algorithm: 'argon2id', min_length: 12, rotation: 'quarterly' }
+  const rules = {
+    algorithm: 'argon2id',
+    defaultHasher: 'pbkdf2_sha256',
+    hash: 'argon2id',
+    max_age: '7776000s',
+    min_length: 12,
+    pattern: '[A-Za-z0-9]{8,}',
+    rotation: 'quarterly',
+    table: 'password_resets_v2',
+  }
   for (const [name, value] of Object.entries(rules))
     t.notOk(addsSecret(at(`passwords/${name}`), value), name)
 })
