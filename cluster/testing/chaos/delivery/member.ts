@@ -130,10 +130,10 @@ export class Member {
     if (!last.ok) throw new Error(`The advice has not helped: ${last.error.message}`)
   }
 
-  /** A rewrite is refused while units hold a change back, and advises to correct that first. */
+  /** A rewrite is refused while replicas hold a change back, and advises to correct that first. */
   async #rewrite(words: readonly string[]): Promise<Outcome> {
     const isHeld = (outcome: Outcome): boolean =>
-      !outcome.ok && outcome.error.message.startsWith('Some units refuse')
+      !outcome.ok && outcome.error.message.startsWith('Some replicas refuse')
     let outcome = await this.#carry(...words)
     if (!isHeld(outcome)) return outcome
     for (const path of this.#dubious) {
@@ -144,7 +144,7 @@ export class Member {
       )
     }
     this.#dubious.clear()
-    await waitFor('Units still refuse a change after its correction.', withinMs, async () => {
+    await waitFor('Replicas still refuse a change after its correction.', withinMs, async () => {
       outcome = await this.#carry(...words)
       return !isHeld(outcome)
     })
