@@ -42,6 +42,9 @@ for (const file of JSON.parse(process.env['TEST_FILES'] ?? '[]')) {
   process.env['TEST_FILE'] = file
   t.setTimeout(Number(process.env['TAP_TIMEOUT']) * 1000)
   await attempt(file, () => import(pathToFileURL(script).href))
+  // A file need not await its tests. One that is still open would be cut off below, and fail the process.
+  while (t.subtests.length > 0 && !t.ended)
+    await new Promise((resolve) => t.once('subtestEnd', resolve))
   while (teardowns.length > 0) await attempt(`the teardown of ${file}`, teardowns.pop())
   // The next files would wait for subtests that never run.
   if (t.ended) {

@@ -76,3 +76,36 @@ await t.test('a file that hangs, crashes or fails takes no other file with it', 
   )
   t.match(results[1]?.failure?.at(-1), 'hung for 600 s')
 })
+
+await t.test('a test that its file does not await counts for that file', async (t) => {
+  const header = `import t from ${JSON.stringify(import.meta.resolve('tap'))}`
+  const cwd = t.testdir({
+    'package.json': '{ "type": "module" }',
+    dist: {
+      'open.js': `${header}
+        void t.test('open', async (t) => { t.pass(); await new Promise(setImmediate); t.pass() })
+        void t.test('queued', async (t) => t.pass())`,
+      'next.js': `${header}
+        await t.test('next', async (t) => t.pass())`,
+    },
+  })
+  const results: FileResult[] = []
+  const start = (files: readonly string[]) => {
+    const env = { TEST_FILES: JSON.stringify(files), TAP_TIMEOUT: '600' }
+    return spawn(process.execPath, [script], { cwd, env })
+  }
+
+  await runFiles(['open.ts', 'next.ts'], {
+    start,
+    limitMs: 600_000,
+    onFile: (result) => void results.push(result),
+  })
+
+  t.same(
+    results.map(({ file, counts, failure }) => [file, counts.pass, failure]),
+    [
+      ['open.ts', 3, undefined],
+      ['next.ts', 1, undefined],
+    ],
+  )
+})
