@@ -118,7 +118,7 @@ for (const major of npmVersions) {
       t.equal(await shell(load, project, env), 'built\n', 'from the lock file')
       t.equal(await shell('find node_modules -name level', project), '', 'nothing comes with it')
       // The manual says so, and advises the packed file.
-      await t.rejects(shell('npm ls --all', project, env), { stdout: /UNMET DEPENDENCY level/ })
+      t.match(await shell('! npm ls --all', project, env), /UNMET DEPENDENCY level/)
 
       await shell('npm pack --dry-run && npm pack', repository, env)
       t.equal(await shell('git status --porcelain', repository), '?? countersign-1.0.0.tgz\n')
