@@ -44,6 +44,7 @@ export {
   clockPath,
   featureLevelMax,
   featureLevelPath,
+  predates,
   readersLevel,
   features,
   hasFeature,

@@ -178,11 +178,19 @@ export const features = {
 
 export type Feature = keyof typeof features
 
-export function hasFeature(
-  at: number | { readonly featureLevel: number },
-  feature: Feature,
-): boolean {
+type AtLevel = number | { readonly featureLevel: number }
+
+/** For the features of level 19. Both sides of such a branch are in use, because clusters of 0.6 are at level 18. */
+export function hasFeature(at: AtLevel, feature: Feature): boolean {
   return (typeof at === 'number' ? at : at.featureLevel) >= features[feature]
+}
+
+/**
+ * For the features up to level 18: true only in a log from before the feature. Such a branch is kept to replay old
+ * logs, and its result must never change. To read today's rules, skip it.
+ */
+export function predates(at: AtLevel, feature: Feature): boolean {
+  return !hasFeature(at, feature)
 }
 
 /** Throws VERSION_UNKNOWN for a level above this build's, whose entries it could not check. */
@@ -197,7 +205,7 @@ export function requireKnownLevel(level: number): void {
 
 /** The signature forms accepted in proofs. They stay fixed for old levels, so that replay gives the same refusals. */
 export function signatureFormsAt(level: number): SignatureForms {
-  return hasFeature(level, 'authenticators') ? 'any' : 'plain'
+  return predates(level, 'authenticators') ? 'plain' : 'any'
 }
 
 /** Returns a clause that says why a signature counts only at a later level, or null. */
@@ -206,7 +214,8 @@ export function laterSignature(
   signature: Uint8Array,
   level: number,
 ): string | null {
-  if (hasFeature(level, 'otherClientData') || !hasOtherClientData(key, signature)) return null
+  const isEarly = predates(level, 'otherClientData') && hasOtherClientData(key, signature)
+  if (!isEarly) return null
   return `this browser or password manager writes its client data in a form that needs feature level ${features.otherClientData}, and the cluster is at level ${level}`
 }
 
