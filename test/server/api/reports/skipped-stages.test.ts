@@ -1,4 +1,4 @@
-/** A node keeps the stages of first values that running units read. */
+/** A node keeps the stages of first values, and of paths without a service, that running units read. */
 import t from 'tap'
 import { waitingLabel } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
@@ -8,13 +8,14 @@ import { withChecks } from '../../../../src/server/api/reports/submit-checks.js'
 import type { Command } from '../../../../src/core/state-machine/index.js'
 import { listed, unit } from '../../../domain/rollouts/fleet.js'
 import { AuditHarness } from '../../../support/state-machine/audit-harness.js'
-import { minute } from '../../../support/state-machine/harness.js'
+import { minute, type StateMachineHarness } from '../../../support/state-machine/harness.js'
 import {
   approvers,
   stages,
   withRollouts,
 } from '../../../support/state-machine/required-rollouts.js'
 import { joiningShop } from '../../../support/state-machine/scoped-services.js'
+import { staged, usualHarness } from '../../../support/state-machine/usual-environments.js'
 
 const first = { by: 'alice', set: { '/prod/shop/a': 1 } }
 
@@ -22,6 +23,10 @@ function nodeWith(units: readonly KnownUnit[], rules = withRollouts()) {
   const harness = new AuditHarness(rules, 16)
   harness.tick(minute)
   harness.carry(joiningShop(harness), approvers)
+  return nodeOf(harness, units)
+}
+
+function nodeOf(harness: StateMachineHarness, units: readonly KnownUnit[]) {
   const check = new SkippedStagesCheck(
     { units: () => listed(units), hasUnits: () => units.length > 0 },
     harness.machine.reads,
@@ -56,6 +61,29 @@ await t.test('only a unit that runs and reads them keeps their stages', async (t
   for (const [fields, expected] of rows)
     t.match(await nodeWith([unit('one', fields)]).send(), expected, JSON.stringify(fields))
   t.match(await nodeWith([unit('one')], withRollouts({})).send(), accepted, 'no rule has stages')
+})
+
+await t.test('a running unit keeps the stages of a path that no service reads', async (t) => {
+  const unread = { by: 'alice', set: { '/live/mail/a': 1 } }
+  const mail = { person: 'reporter', reads: ['/live/mail/'] }
+  const rows: readonly (readonly [Partial<KnownUnit>, object])[] = [
+    [mail, refused],
+    [{ ...mail, presence: 'unreporting', revision: 0 }, refused],
+    [{ ...mail, presence: 'left' }, accepted],
+    [{ ...mail, reads: ['/live/web/'] }, accepted],
+  ]
+  for (const [fields, expected] of rows) {
+    const { harness, send } = nodeOf(usualHarness(staged), [unit('one', fields)])
+    t.match(await send(harness.proposeCommand(unread)), expected, JSON.stringify(fields))
+  }
+
+  const units: KnownUnit[] = []
+  const { harness, check } = nodeOf(usualHarness(staged), units)
+  const { command, changeId } = harness.propose(unread)
+  const warnings = () => atOnce(check.warningsAbout(command, harness.change(changeId)))
+  t.same(warnings(), [])
+  units.push(unit('one', mail))
+  t.match(warnings(), [/running replicas read them/], 'one that starts later brings a warning')
 })
 
 await t.test('a unit that starts later brings a warning, and refuses no retry', async (t) => {
