@@ -22,7 +22,7 @@ const anchorOf = (title: string): string =>
     .replace(/[^\p{L}\p{N}_ -]/gu, '')
     .replaceAll(' ', '-')
 
-/** Installed builds and alert rules print these, so the line of a reworded symptom keeps its earlier anchor too. */
+/** The builds and alert rules of the last release print these too, so the line of a reworded symptom keeps its earlier anchor. */
 const anchors = [...index.matchAll(/<a id="([^"]+)">/g)].map(([, id = '']) => id)
 const entries: ReadonlySet<string> = new Set(anchors)
 
