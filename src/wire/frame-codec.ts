@@ -170,10 +170,9 @@ const otherFrame = oneOf(() => peer.Frame, 'frame', 'The frame', {
   reports: message(() => peer.Reports, {
     envelopes: named('The report', list(envelope)),
     missed: texts,
-    olderReader: optional(flag),
     readers: optional(list(readerFinding)),
     trialPrograms: optional(list(trialProgram)),
-    olderReaders: optional(list(readerFinding)),
+    guests: optional(list(readerFinding)),
   }),
   vitals: under('report', vitalsReport),
   /** Another process dials from `address` and claims to be the receiver's node. */

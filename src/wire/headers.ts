@@ -72,8 +72,3 @@ export function readNotCounted(header: unknown): string | null {
   if (typeof header !== 'string' || !header.startsWith(nobody)) return null
   return header.slice(nobody.length)
 }
-
-/** A client names in its `user-agent` the highest feature level that it verifies. Returns 0 if it names none. */
-export function readVerifiedLevel(userAgent: unknown): number {
-  return Number(/\bcountersign-level\/(\d+)/.exec(String(userAgent))?.[1] ?? 0)
-}

@@ -69,7 +69,6 @@ export {
   isIdentityRequired,
   newRequestId,
   readerHeader,
-  readVerifiedLevel,
   readNotCounted,
   readTraceparent,
   requestIdHeader,

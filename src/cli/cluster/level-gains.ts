@@ -4,11 +4,7 @@ import {
   featureLevelPath,
   type Feature,
   type features,
-  readersLevel,
 } from '../../core/approval/index.js'
-import type { StatusView } from '../../client/api/index.js'
-import { olderReadersText } from '../../domain/wording/documents/index.js'
-import { escapeLine } from '../terminal-text.js'
 
 /** The type demands a row for each new level. */
 const gainOfLevel: Readonly<Record<Exclude<(typeof features)[Feature], 1>, string>> = {
@@ -49,20 +45,12 @@ export function findLevelGains(current: number): LevelGains | undefined {
   }
 }
 
-export function levelGainLines(
-  { to, gains, command }: LevelGains,
-  answers: readonly StatusView[],
-): readonly string[] {
-  const older = [...new Set(answers.flatMap((status) => status.olderReadersAt ?? []))]
-  const others = gains.some(({ level }) => level <= readersLevel)
-    ? ', and all edges, readers and verifiers of version 0.3 or older'
-    : ''
+export function levelGainLines({ to, gains, command }: LevelGains): readonly string[] {
   return [
     '',
     `Raising the feature level to ${to} adds:`,
     ...gains.map(({ level, text }) => `  ${String(level).padStart(2)}  ${text}`),
-    `It cannot be undone. First upgrade all nodes${others} (docs/operating/upgrading.md#upgrade-a-cluster), then:`,
+    `It cannot be undone. First upgrade all nodes (docs/operating/upgrading.md#upgrade-a-cluster), then:`,
     `  ${command}`,
-    ...(older.length === 0 ? [] : [escapeLine(olderReadersText(older))]),
   ]
 }

@@ -139,7 +139,7 @@ export function define(command: Command, open: OpenSession): void {
         ...(left ? leftKeysLines(left, session) : []),
         ...(buildsHeading === undefined ? [] : ['', output.style.yellow(buildsHeading)]),
         ...buildLines.map((line) => `  ${line}`),
-        ...(raise ? levelGainLines(raise, known) : []),
+        ...(raise ? levelGainLines(raise) : []),
         lackedLines(lacks, raise !== undefined),
       ],
     )

@@ -346,11 +346,8 @@ export function openClient(options: ConnectOptions): OpenedClient {
     receipt: async (changeId, { level = 'certified', ...readOptions } = {}) =>
       (await plain.receipts([changeId], { ...readOptions, level })).receipt,
 
-    checkpoint: (
-      address,
-      { known = 0, size = 0, olderReader = false, readers = [], ...callOptions } = {},
-    ) =>
-      ask(auditMethods.getCheckpoint, { known, size, olderReader, readers }, address, callOptions),
+    checkpoint: (address, { known = 0, size = 0, readers = [], ...callOptions } = {}) =>
+      ask(auditMethods.getCheckpoint, { known, size, readers }, address, callOptions),
 
     notAfter: async () => (await signingTime.now()) + messageLifeMs,
     status,

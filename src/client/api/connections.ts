@@ -37,6 +37,7 @@ const idleMs = 60_000
 export const greetingName = 'countersign.invalid'
 
 export const channelOptions: ClientOptions = {
+  // A node of 0.6 takes a client that names no level for one that is too old.
   'grpc.primary_user_agent': `countersign-level/${featureLevelMax}`,
   'grpc.max_receive_message_length': receiveBytesMax,
   // Fits the receipts that a list asks for at once, so a node can send them while earlier ones are verified.

@@ -407,8 +407,6 @@ export interface CountersignClient {
       readonly known?: number
       /** The size of the proof's second tree. Default: that of the checkpoint. */
       readonly size?: number
-      /** For edges: says that a verifying reader from before feature level 15 uses the caller. */
-      readonly olderReader?: boolean
       /** What an edge has seen of its own readers. */
       readonly readers?: StatusView['readers']
     },

@@ -45,7 +45,6 @@ export {
   featureLevelMax,
   featureLevelPath,
   predates,
-  readersLevel,
   features,
   hasFeature,
   laterSignature,

@@ -132,7 +132,6 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     follower.readers = () => [
       ...findOwnTroubles(status(), unreadable.problem !== null, disk.usage),
       ...sightings.current(),
-      ...sightings.older(),
       ...sightings.guests.current(),
     ]
     const api: Api | null =
@@ -149,7 +148,6 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
         callers: access,
         reports: reports.intake,
         sightings,
-        onOlderReader: () => (follower.hasOlderReader = true),
         limits: { ...edgeApiLimits, connectionsMax: Math.floor(connectionsMax * share) },
       }))
     undo.push(() => api?.stop())

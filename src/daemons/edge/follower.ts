@@ -61,8 +61,6 @@ interface UpstreamState {
 }
 
 export class CopyFollower {
-  /** Set when an older verifying reader uses this edge. The next poll tells the upstream. */
-  hasOlderReader = false
   /** Returns what this edge has seen of itself and its readers. Each poll tells the upstream. */
   readers: () => StatusView['readers'] = () => []
   readonly #ports: FollowerPorts
@@ -167,15 +165,12 @@ export class CopyFollower {
     // A stale upstream may itself be partitioned, so try another one.
     const isOld = replica.ageMs(wallMs()) > staleMs && wallMs() - this.#sinceMs > staleMs
     if (isOld && client.addresses.length > 1) this.#follower.moveOn()
-    const olderReader = this.hasOlderReader
     const how = {
       deadlineMs: answerMs,
       signal: this.#stop.signal,
-      olderReader,
       readers: this.readers(),
     }
     const { checkpoint, revision } = await client.checkpoint(address, how)
-    if (olderReader) this.hasOlderReader = false
     try {
       await replica.checkpoint(checkpoint, revision, this.#proofs())
     } catch (thrown) {

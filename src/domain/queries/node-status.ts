@@ -88,9 +88,7 @@ export interface StatusView {
   readonly clocks: readonly NodeClockView[]
   /** Names the wrong clock and the remedy; null if none is known to be wrong. */
   readonly clockProblem: string | null
-  /** The nodes that a verifying reader from before feature level 15 has recently used. */
-  readonly olderReadersAt?: readonly string[]
-  /** The readers that cannot follow, or are old. Absent if there are none. */
+  /** The readers that cannot follow. Absent if there are none. */
   readonly readers?: readonly ReaderFinding[]
   /** The incidents that are not over. Absent if there are none. */
   readonly ongoingIncidents?: readonly OngoingIncident[]
@@ -188,7 +186,7 @@ export interface PeerStatusView {
   readonly roundMsMax: number
 }
 
-/** A reader that cannot follow, or is old. The fields are explained in audit.proto. */
+/** A reader that cannot follow. The fields are explained in audit.proto. */
 export interface ReaderFinding {
   readonly kind: string
   readonly person?: string
@@ -199,7 +197,6 @@ export interface ReaderFinding {
   readonly isFault?: boolean
   readonly units?: number
   readonly revision?: number
-  readonly level?: number
   readonly disk?: DiskUsage
   readonly prefix?: string
 }

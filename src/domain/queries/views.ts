@@ -544,7 +544,7 @@ export interface ChangeView extends ChangeSummary, TemporaryFacts {
   readonly revokedSigners?: readonly Id[]
   /** Set while people can let the current stage pass without reports of units. */
   readonly waiver?: Pick<ReviewView, 'seats' | 'floor'> & { readonly candidates: readonly Id[] }
-  /** By what the answering node has heard: why its stages protect less than they seem to, or it stops older readers. */
+  /** By what the answering node has heard: why its stages protect less than they seem to. */
   readonly warnings?: readonly string[]
   /** For a standing approval: sentences on how long a choice without stages takes to reach all units. */
   readonly arrival?: readonly string[]

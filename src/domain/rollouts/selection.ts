@@ -16,14 +16,11 @@ const ppmPerPercent = 10_000
  * Returns the selection that holds `share` percent of the live units, and at least one more than have the change. The
  * cut never exceeds the share, so invented units cannot widen it. The names are those to add to the earlier ones. They
  * include an independent unit if the others depend on one key. Returns null if it would reach no further unit.
- *
- * With `isByName` the cut does not grow, so a large share gets only as many units as can be named.
  */
 export function* selectionOf(
   reach: Reach,
   reporters: Reporters,
   share: number,
-  isByName = false,
 ): Steps<Selection | null> {
   const live = yield* filterInSteps(allOf(reporters), isLive)
   const heirs = begunAtOf(reach, share) === Infinity ? [] : live.filter(isHeir)
@@ -37,7 +34,7 @@ export function* selectionOf(
     ...standIns,
     ...(yield* namesForServices(reach, reporters, { named: standIns, isGuarded })),
   ]
-  const choice = { reach, reporters, share, placed, isByName }
+  const choice = { reach, reporters, share, placed }
   for (;;) {
     const selection = yield* selectionWith(standIns, choice)
     const isSelected = ({ unit: { unit } }: Standing): boolean =>
@@ -69,7 +66,7 @@ function* selectionOfHeirs(
 }
 
 /** Names the units of the cut if they are few, because a cut also reaches some of those that start later. */
-function* byNames(selection: Selection, { reach, placed, isByName }: Choice): Steps<Selection> {
+function* byNames(selection: Selection, { reach, placed }: Choice): Steps<Selection> {
   const { cutPpm = 0, units: before = [] } = reach.change.delivery.selections?.at(-1) ?? {}
   const added = yield* filterInSteps(
     placed,
@@ -77,8 +74,8 @@ function* byNames(selection: Selection, { reach, placed, isByName }: Choice): St
       position >= cutPpm && position < selection.cutPpm && !before.includes(name),
   )
   const units = selection.units.concat(added.map(({ name }) => name))
-  if (units.length > roomForNames(reach) && !isByName) return selection
-  return { cutPpm, units: units.slice(0, limits.unitsAddedMax).sort(compareCodeUnits) }
+  if (units.length > roomForNames(reach)) return selection
+  return { cutPpm, units: units.sort(compareCodeUnits) }
 }
 
 /** Half of the names are kept for heirs. */
@@ -87,26 +84,10 @@ function roomForNames({ change }: Reach): number {
   return Math.max(0, Math.min(limits.unitsAddedMax, limits.selectedUnitsMax / 2 - named))
 }
 
-/**
- * Names units that the cut includes, and that have not taken the change. They may read through an older edge that came
- * after the cut. Returns null if there is none, or no room.
- */
-export function* selectionOfPending(reach: Reach, reporters: Reporters): Steps<Selection | null> {
-  const { cutPpm = 0, units: named = [] } = reach.change.delivery.selections?.at(-1) ?? {}
-  const pending = yield* filterInSteps(
-    allOf(reporters),
-    ({ state, unit: { unit } }) =>
-      state === 'pending' && !named.includes(unit) && reach.positionOf(unit) < cutPpm,
-  )
-  const units = (yield* namesOf(pending)).sort(compareCodeUnits).slice(0, roomForNames(reach))
-  return units.length === 0 ? null : { cutPpm, units }
-}
-
 interface Choice {
   readonly reach: Reach
   readonly reporters: Reporters
   readonly share: number
-  readonly isByName: boolean
   /** The names of the live units, with their positions. */
   readonly placed: readonly { readonly name: string; readonly position: number }[]
 }
@@ -114,7 +95,7 @@ interface Choice {
 /** Returns the selection with these names, and with the cut that fills the rest of the share. */
 function* selectionWith(
   standIns: readonly string[],
-  { reach, reporters, share, placed, isByName }: Choice,
+  { reach, reporters, share, placed }: Choice,
 ): Steps<Selection | null> {
   const before = reach.change.delivery.selections?.at(-1)
   const named = new Set([...(before?.units ?? []), ...standIns])
@@ -122,8 +103,7 @@ function* selectionWith(
   const positions = Float64Array.from(others.map(({ position }) => position)).sort()
   yield 0
   const wanted = shareOf(placed.length, share) - (placed.length - others.length)
-  const most = isByName ? roomForNames(reach) - standIns.length : Infinity
-  const room = Math.max(0, Math.min(wanted, most))
+  const room = Math.max(0, wanted)
   const cutPpm = Math.max(
     before?.cutPpm ?? 0,
     Math.min(share * ppmPerPercent, positions[room] ?? Infinity),

@@ -1,4 +1,3 @@
-import { features } from '../../core/approval/index.js'
 import { parseAddress } from '../../base/address.js'
 import { certificatesIn, summaryOf } from '../../base/certificates.js'
 import { shortId } from '../../base/short-id.js'
@@ -40,7 +39,6 @@ export async function startPorts(
     messagesPerSecond: config.limits.personMessagesPerSecond,
     readsPerSecond: config.limits.personReadsPerSecond,
   })
-  const isOlderCluster = parts.genesis.featureLevel < features.authorities
   const isLogOpen = config.access.auditLog === 'open'
   const exampleKeys = await readExampleKeys(parts)
   const disk = new DiskWatch(config.dataDirectory)
@@ -94,14 +92,6 @@ export async function startPorts(
   const page = pageUrlOf(config) ?? ''
   const statusPort = parseAddress(config.listen.status)?.port ?? 0
   const addresses = () => ({ page, statusPort, members: node.memberAddresses() })
-  const logged = new RateLimit({ burst: 1, perSecond: 1 / 600 })
-  const onOlderReader = (peer: string): void => {
-    units.noteOlderReader(config.nodeId)
-    const host = peer.replace(/:\d+$/, '')
-    if (logged.waitMs(host) > 0) return
-    logged.charge(host)
-    log.info({ host }, 'an older verifying reader uses this node')
-  }
   const opened: { statusUrl?: string } = {}
   const tunnel = config.tunnel && {
     own: config.advertise.client,
@@ -110,8 +100,6 @@ export async function startPorts(
   }
   const api = await startApi({
     ...shared,
-    // Older readers refuse the genesis of a newer cluster, so there a caller that names no level is not one of them.
-    ...(isOlderCluster && { onOlderReader }),
     invitations: { mailbox, requests, files, addresses },
     isReady: () => node.isReady(),
     members: () => node.memberAddresses(),

@@ -1,4 +1,3 @@
-import { readersLevel } from '../../core/approval/index.js'
 import { durationMs } from '../../core/approval/index.js'
 import { caches } from '../../base/caches.js'
 import { timeSlices } from '../../base/time-slices.js'
@@ -106,7 +105,7 @@ function findSignalProblems(
 }
 
 async function startUnits(
-  { config, genesis }: NodeParts,
+  { config }: NodeParts,
   { node, machine }: Engine,
   detected: Pick<Fleet, 'signalProblems' | 'findings'>,
   stopOrder: StopOrder,
@@ -118,7 +117,6 @@ async function startUnits(
     reads: machine.reads,
     clock: node.clock,
     peers: node.peerReports,
-    mayHaveOlderReaders: genesis.featureLevel < readersLevel,
     review: node.serviceReview,
     trials: new TrialDispatcher({
       node,

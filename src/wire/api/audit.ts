@@ -45,7 +45,6 @@ export const auditMethods = {
       known: uint64,
       /** Tree size to prove consistency with; 0 for the checkpoint in the answer. */
       size: uint64,
-      olderReader: optional(flag),
       readers: optional(list(readerFinding)),
     }),
     answer(() => v1.GetCheckpointResponse, {

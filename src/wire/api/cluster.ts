@@ -156,7 +156,6 @@ const status = answer(() => v1.StatusResponse, {
   health: list(health),
   clocks: list(clock),
   clockProblem: orNull(text),
-  olderReadersAt: optional(list(text)),
   readers: optional(list(readerFinding)),
   ongoingIncidents: optional(list(ongoingIncident)),
   maintenance: optional(maintenance),

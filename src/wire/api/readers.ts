@@ -13,7 +13,6 @@ export const readerFinding = message(() => countersign.v1.ReaderFinding, {
   isFault: optional(flag),
   units: optional(number),
   revision: optional(uint64),
-  level: optional(number),
   disk: optional(diskUsage),
   prefix: optional(text),
 }) satisfies Converts<ReaderFinding>

@@ -128,14 +128,4 @@ await t.test('splitting a sealed list warns of what it publishes', async (t) => 
   await activate(alice, [a], '--secret users')
   const { stderr } = await alice.run('import --dry-run --secret users.0.password')
   t.match(stderr, 'Its other fields become readable for ever')
-  t.notMatch(stderr, 'version 0.3')
-})
-
-await t.test('approvers of a raised cluster are told about older readers', async (t) => {
-  const raised = await Shop.open(`${folder}/raised`, ['--feature-level', '15'])
-  await raised.change('--set /sys/cluster/featureLevel=16')
-  const alice = await raised.copy('alice', '/prod/shop/', 'app.json')
-  await alice.write(fileOf(a))
-  const id = await alice.propose('--secret users.0.password')
-  t.match((await raised.cli(`show ${id}`)).stdout, 'version 0.3 or older cannot deliver')
 })

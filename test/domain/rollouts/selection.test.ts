@@ -7,7 +7,6 @@ import {
   lackOf,
   lacksUnit,
   selectionOf,
-  selectionOfPending,
   type KnownUnit,
   type Reach,
 } from '../../../src/domain/rollouts/index.js'
@@ -196,31 +195,4 @@ await t.test('a liar that appears under one honest name after another gains one 
   const withNewcomer = [...honest, unit('cart-0', { person: 'cart' })]
   t.same(select(reach, withNewcomer)?.units, ['cart-0'], 'a name of its own is still selected')
   t.end()
-})
-
-await t.test(
-  'selected by name, each stage reaches the same units at an edge that ignores the seed',
-  async (t) => {
-    const units = fleet(400)
-    let reach = rollout({ seed: '5e'.repeat(32), stages: shares(10, 30, 60) })
-    const sizes = [10, 30, 60].map((share, stage) => {
-      const moves = Array.from({ length: stage + 1 }, (_, at) => ({ index: 10 + 2 * at }))
-      reach = rollout({ ...reach.change.delivery, moves })
-      const selection = atOnce(selectionOf(reach, evaluated(reach, units).reporters, share, true))
-      reach = selecting(reach, selection, 11 + 2 * stage)
-      const atOlderEdge = rollout({ ...reach.change.delivery, seed: undefined })
-      t.same(reachedOf(atOlderEdge, units), reachedOf(reach, units))
-      return reachedOf(reach, units).length
-    })
-    t.same(sizes, [16, 32, 33])
-  },
-)
-
-await t.test('the units of a cut that lack the change are named once, and no others', async (t) => {
-  const units = fleet(100, { revision: 5 })
-  const cut = selecting(rollout({ seed: '5e'.repeat(32) }), { cutPpm: 80_000, units: [] }, 11)
-  const pendingIn = (reach: Reach) =>
-    atOnce(selectionOfPending(reach, evaluated(reach, units).reporters))
-  t.same(new Set(pendingIn(cut)?.units), new Set(reachedOf(cut, units).map((one) => one.unit)))
-  t.equal(pendingIn(selecting(cut, pendingIn(cut), 12)), null)
 })

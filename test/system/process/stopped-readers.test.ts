@@ -6,7 +6,6 @@ import t from 'tap'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { startServer } from '../../../cluster/testing/harness/server-process.js'
-import { channelOptions } from '../../../src/client/api/connections.js'
 import { connect } from '../../../src/client/api/index.js'
 import { evaluateCluster } from '../../../src/domain/wording/review/index.js'
 
@@ -40,7 +39,7 @@ await t.test(
       t.teardown(() => reader.close())
       return reader
     }
-    /** An old build drops its watch in this way at a change that it cannot verify. */
+    /** A reader drops its watch in this way at a change that it cannot verify. */
     const dropWatch = (reader: typeof client, consumer: string) => async (): Promise<void> => {
       for await (const { kind } of reader.watch({
         prefix: '/prod/web/',
@@ -55,19 +54,14 @@ await t.test(
       '/sys/readers/bank': { paths: ['/prod/bank/**'], people: ['bob'], groups: [] },
     })
 
-    channelOptions['grpc.primary_user_agent'] = 'countersign-level/14'
-    const old = readerAt(first)
-    t.match(await verdictWith('reader-older', () => old.get('/prod/web/port')), {
-      state: 'healthy',
-      summary: /^Healthy/,
-    })
-    await verdictWith('reader-stuck', dropWatch(old, 'web'))
+    const anonymous = readerAt(first)
+    await verdictWith('reader-stuck', dropWatch(anonymous, 'web'))
     t.match(await check(), {
       code: 0,
-      stdout: /^The nodes work, but[^]*\(web\).*older version, and cannot follow/,
+      stdout: /^The nodes work, but[^]*\(web\).*cannot follow/,
     })
     t.match(
-      await verdictWith('reader-restricted', () => old.list('/prod/shop/').catch(() => null)),
+      await verdictWith('reader-restricted', () => anonymous.list('/prod/shop/').catch(() => null)),
       { state: 'healthy' },
     )
 

@@ -3192,7 +3192,7 @@ type Change struct {
 	RevokedSigners []string `protobuf:"bytes,23,rep,name=revoked_signers,json=revokedSigners,proto3" json:"revoked_signers,omitempty"`
 	// Set while people can let the current stage pass without reports of units (feature level 15).
 	Waiver *Waiver `protobuf:"bytes,24,opt,name=waiver,proto3" json:"waiver,omitempty"`
-	// By what this node has heard: why its stages protect less than they seem to, or it stops older readers.
+	// By what this node has heard: why its stages protect less than they seem to.
 	Warnings []string `protobuf:"bytes,25,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// For an open change: the changes whose values it promotes.
 	Sources []*PromotionSource `protobuf:"bytes,26,rep,name=sources,proto3" json:"sources,omitempty"`

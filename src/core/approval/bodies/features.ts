@@ -19,9 +19,6 @@ export const clockPath = '/sys/cluster/clock'
 
 export const featureLevelMax = 19
 
-/** The last level that brought a new kind of message or proof. A reader that knows it can follow all later levels. */
-export const readersLevel = 16
-
 /** The level that introduces each feature. A released level never changes. */
 export const features = {
   /** People, keys, groups, policies, freezes and configuration changes. */

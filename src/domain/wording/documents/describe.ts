@@ -41,7 +41,7 @@ import {
   type Sentence,
 } from './sentence.js'
 import { describeStanding } from './standing.js'
-import { asDocument, features, isTrialKey, readersLevel } from '../../../core/approval/index.js'
+import { asDocument, isTrialKey } from '../../../core/approval/index.js'
 
 export interface DocumentEdit extends Sides<Json> {
   readonly path: Path
@@ -128,9 +128,7 @@ const describers: {
   automation: (edit) => ['Cluster', describeAutomation(edit)],
   featureLevel: ({ before, after = 0 }) =>
     ofCluster(
-      clause(
-        `its feature level is ${after}${insteadOf(before)}. Older nodes cannot run it${after >= features.largeChanges && (before ?? 0) < readersLevel ? '. Upgrade all edges and readers of version 0.3 or older first' : ''}`,
-      ),
+      clause(`its feature level is ${after}${insteadOf(before)}. Older nodes cannot run it`),
     ),
   auditFrom: ({ before, after = 0 }) =>
     ofCluster(

@@ -50,12 +50,6 @@ export {
 export { shorterForms } from './shorten-schema.js'
 export { trialStateWords } from './trial-states.js'
 export { uncheckedIn, type Unchecked } from './unchecked-keywords.js'
-export {
-  olderReadersLevel,
-  olderReadersText,
-  warnOfRoutineChange,
-  whyOlderReadersStop,
-} from './older-readers.js'
 export { endingText, ongoingText, rollbackHarmText } from './incidents.js'
 export { describeWidenings } from './access.js'
 export { warnOfIdleParts } from './idle-schema.js'

@@ -15,7 +15,7 @@ export interface ClusterVerdict {
   readonly summary: string
   /** The most serious first. */
   readonly reasons: readonly Reason[]
-  /** What does not change the state: incidents, early warnings, old readers, and stopped ones without a key. Absent if there is nothing. */
+  /** What does not change the state: incidents, early warnings, and stopped readers without a key. Absent if there is nothing. */
   readonly notes?: readonly Reason[]
   /** Null if none was reported. Absent if no node that answered keeps a record of backups. */
   readonly lastBackup?: LastBackup | null
@@ -37,7 +37,7 @@ export function evaluateCluster(answers: readonly (StatusView | null)[]): Cluste
   const away = members.filter((id) => view.away.includes(id) || isSilent(id))
   const up = voters.filter((id) => !away.includes(id)).length
   const outage = findOutage(view, leaderId === null ? away : view.away, members)
-  const readers = describeReaders(known.flatMap(readersOf), view.featureLevel)
+  const readers = describeReaders(known.flatMap(readersOf))
   const { concerns, ...backup } = evaluateMaintenance(known)
   const found = [
     ...findDamage(view, known),
@@ -64,7 +64,7 @@ export function evaluateCluster(answers: readonly (StatusView | null)[]): Cluste
     }
   const leads = `${leaderId ?? ''} leads, ${up} of ${voters.length} ${voters.length === 1 ? 'node' : 'nodes'}.`
   const warnings = distinct(concerns.filter(({ isFault }) => !isFault))
-  const notes = [...incidents, ...warnings, ...readers.suspicion, ...readers.older]
+  const notes = [...incidents, ...warnings, ...readers.suspicion]
   const [caveat] = [
     ...incidents.map(() => 'an incident is not over.'),
     ...warnings.map(({ text }) => text.charAt(0).toLowerCase() + text.slice(1)),
@@ -245,4 +245,4 @@ export function compareStates(
 
 /** False if the state is `healthy` in spite of an incident, a warning, or a stopped reader that is not known by its key. */
 export const isFullyHealthy = ({ state, notes = [] }: ClusterVerdict): boolean =>
-  state === 'healthy' && notes.every(({ kind }) => kind === 'reader-older')
+  state === 'healthy' && notes.length === 0

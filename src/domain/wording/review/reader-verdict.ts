@@ -1,5 +1,4 @@
 /** The part of the cluster's verdict that is about its readers (docs/operating/monitoring.md#readers-that-cannot-follow). */
-import { hasFeature } from '../../../core/approval/index.js'
 import type { ReaderFinding } from '../../queries/index.js'
 import { findShortage } from './disk-verdict.js'
 import { escapeLine } from './escape.js'
@@ -18,13 +17,12 @@ export interface Concern extends Reason {
 }
 
 /** A `suspicion` rests on the calls of somebody who has no key, or is no service. */
-type Weight = 'fault' | 'suspicion' | 'older'
+type Weight = 'fault' | 'suspicion'
 
-const shownMax: Readonly<Record<Weight, number>> = { fault: 50, suspicion: 5, older: 3 }
-const weights: readonly Weight[] = ['fault', 'suspicion', 'older']
+const shownMax: Readonly<Record<Weight, number>> = { fault: 50, suspicion: 5 }
+const weights: readonly Weight[] = ['fault', 'suspicion']
 
-export function weightOf({ kind, isFault }: ReaderFinding): Weight {
-  if (kind === 'older') return 'older'
+export function weightOf({ isFault }: ReaderFinding): Weight {
   return isFault === true ? 'fault' : 'suspicion'
 }
 
@@ -33,23 +31,13 @@ const readerKey = ({ person, host, isEdge = false }: ReaderFinding): string =>
 
 /** Drops repeats, and keeps one more of each weight than is shown. The result does not depend on who has seen what. */
 export function selectFindings(all: readonly ReaderFinding[]): readonly ReaderFinding[] {
-  const stopped = new Set(
-    all.filter(({ kind, level }) => kind !== 'older' && level !== undefined).map(readerKey),
-  )
   const distinct = new Map(
     all
-      .filter((one) => one.kind !== 'older' || !stopped.has(readerKey(one)))
-      .map((one) => [
-        `${readerKey(one)} ${one.kind} ${weightOf(one)} ${one.kind === 'older' ? '' : readerName(one)}`,
-        one,
-      ]),
+      // A node of 0.6 also lists readers that follow, if it takes them for old.
+      .filter(({ kind }) => kind !== 'older')
+      .map((one) => [`${readerKey(one)} ${one.kind} ${weightOf(one)} ${readerName(one)}`, one]),
   )
-  // The nodes select the units of a stage differently while an older edge is listed, so those come first.
-  const rankOf = ({ kind, isEdge }: ReaderFinding): number =>
-    kind === 'older' && isEdge === true ? 0 : 1
-  const sorted = [...distinct]
-    .sort(([a, one], [b, other]) => rankOf(one) - rankOf(other) || (a < b ? -1 : 1))
-    .map(([, one]) => one)
+  const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one)
   return weights.flatMap((weight) =>
     sorted.filter((one) => weightOf(one) === weight).slice(0, shownMax[weight] + 1),
   )
@@ -57,7 +45,6 @@ export function selectFindings(all: readonly ReaderFinding[]): readonly ReaderFi
 
 export function describeReaders(
   all: readonly ReaderFinding[],
-  featureLevel: number,
 ): Readonly<Record<Weight, readonly Reason[]>> {
   const selected = selectFindings(all)
   const describe = (weight: Weight): readonly Reason[] =>
@@ -71,16 +58,15 @@ export function describeReaders(
             text: more[weight],
             detail: 'They are named once those above are dealt with.',
           }
-        const [what, detail] = explain(one, featureLevel)
+        const [what, detail] = explain(one)
         return { kind, text: `${readerName(one)} ${what}.`, detail: whereOf(one) + detail }
       })
-  return { fault: describe('fault'), suspicion: describe('suspicion'), older: describe('older') }
+  return { fault: describe('fault'), suspicion: describe('suspicion') }
 }
 
 const more: Readonly<Record<Weight, string>> = {
   fault: 'More readers cannot follow.',
   suspicion: 'More readers seem to have stopped.',
-  older: 'More readers run an older version.',
 }
 
 export function readerName({ person, name, host = '', isEdge, units }: ReaderFinding): string {
@@ -106,16 +92,11 @@ function whereOf({ person, host, through, units = 1 }: ReaderFinding): string {
 const restrictedCure =
   'The change also writes paths that it may not read. Write its own paths again with `countersign propose --rewrite PREFIX`, or name it under /sys/readers/ (docs/reference/delivery.md#skipped-changes).'
 
-const olderCure =
-  'If it has stopped at a temporary change or at a pre-approved change, you can also run `countersign propose --rewrite PREFIX` and restart it (docs/operating/upgrading.md#if-an-older-reader-has-stopped).'
-
-function explain(
-  { kind, revision = 0, level, disk }: ReaderFinding,
-  featureLevel: number,
-): readonly [what: string, detail: string] {
-  const knows = `It knows feature levels up to ${level ?? 0}, and the cluster is at ${featureLevel}.`
-  const isTooOld = level !== undefined && level < featureLevel
-  const cure = hasFeature(featureLevel, 'temporaryChanges') ? ` ${olderCure}` : ''
+function explain({
+  kind,
+  revision = 0,
+  disk,
+}: ReaderFinding): readonly [what: string, detail: string] {
   switch (kind) {
     case 'refusing':
       return [
@@ -135,11 +116,7 @@ function explain(
     case 'skipping':
       return [`cannot verify the change of index ${revision}, and has skipped it`, restrictedCure]
     case 'restricted':
-      return [
-        'cannot follow: it is refused a receipt',
-        restrictedCure +
-          (level === undefined ? '' : ' Also upgrade it: its older version cannot skip a change.'),
-      ]
+      return ['cannot follow: it is refused a receipt', restrictedCure]
     case 'locked-out':
       return [
         'cannot follow: its key is refused',
@@ -165,20 +142,10 @@ function explain(
         'needs a new certificate',
         'See docs/operating/runbook.md#an-edge-certificate-expires',
       ]
-    case 'older':
-      return [
-        'runs an older version',
-        `${knows} Upgrade it ${isTooOld ? 'soon: a change that uses a newer feature can stop it, and keep it from starting' : 'before you raise the level beyond that'}.${cure}`,
-      ]
     default:
-      return isTooOld
-        ? [
-            `runs an older version, and cannot follow beyond index ${revision}`,
-            `${knows} Upgrade it.${cure}`,
-          ]
-        : [
-            `cannot follow beyond index ${revision}`,
-            'It asks for the same change again and again, and its log says why. If it runs an older version than the nodes, upgrade it. See docs/reference/delivery.md#when-a-reader-is-stale',
-          ]
+      return [
+        `cannot follow beyond index ${revision}`,
+        'It asks for the same change again and again, and its log says why. If it runs an older version than the nodes, upgrade it. See docs/reference/delivery.md#when-a-reader-is-stale',
+      ]
   }
 }

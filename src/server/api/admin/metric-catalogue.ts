@@ -524,10 +524,8 @@ export const metricCatalogue = {
       maxOf([0, ...(units?.incidents.ongoing ?? []).map(({ since }) => Date.now() - since)]) / 1000,
   ),
   countersign_readers_named: gauge(
-    'Services and edges that the verdict names. `weight` is fault if they cannot follow, suspicion if that rests on anonymous calls, or older.',
-    by(['weight'], ({ units }) =>
-      tally(['fault', 'suspicion', 'older'], units?.readers() ?? [], weightOf),
-    ),
+    'Services and edges that the verdict names. `weight` is fault if they cannot follow, or suspicion if that rests on anonymous calls.',
+    by(['weight'], ({ units }) => tally(['fault', 'suspicion'], units?.readers() ?? [], weightOf)),
   ),
   countersign_unit_reports_refused_total: counter(
     'Reports of replicas that this node has refused, by error code.',

@@ -7,15 +7,13 @@ import type { ReaderPort } from '../access/index.js'
 import * as fields from './fields.js'
 import { unary } from './handlers.js'
 import { namedReceipts, receiptSet } from './more-receipts.js'
-import { callerOf, noteIfOlder, noteRefusedReceipt, type ReaderContext } from './observe-readers.js'
+import { callerOf, noteRefusedReceipt, type ReaderContext } from './observe-readers.js'
 
 export function auditService(
   context: ReaderContext,
   node: ReaderPort,
 ): UntypedServiceImplementation {
-  const getReceipt = unary(context, auditMethods.getReceipt, async (request, caller) => {
-    const { peer } = caller
-    noteIfOlder(context, caller, () => callerOf(context, peer))
+  const getReceipt = unary(context, auditMethods.getReceipt, async (request, { peer }) => {
     const level = fields.receiptLevel(request.level)
     const how = { level, consistency: fields.consistency(request) }
     const { changeId, lineage = false, moreChangeIds = [] } = request
@@ -40,9 +38,8 @@ export function auditService(
   return {
     getReceipt,
     getCheckpoint: unary(context, auditMethods.getCheckpoint, async (request, { peer }) => {
-      const { known, size, olderReader, readers } = request
+      const { known, size, readers } = request
       if (readers) context.sightings?.passedOn(callerOf(context, peer), readers)
-      if (olderReader) context.onOlderReader?.(peer)
       // A caller that gives a size already has its checkpoint and only wants a proof.
       if (size === 0) await node.audit.upToDate()
       const note = node.audit.checkpoint()

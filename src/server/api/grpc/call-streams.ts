@@ -93,7 +93,6 @@ class CallStream {
     // Large answers are never sent on this stream, so `whenOver` has nothing to wait for.
     this.#caller = {
       peer: this.#peer,
-      userAgent: () => call.metadata.get('user-agent')[0],
       isOver: () => this.#state === 'over',
       whenOver: (then) => then(),
       disconnect: () => undefined,

@@ -50,10 +50,9 @@ import {
   type Caller,
 } from '../reading/index.js'
 import {
-  firstRefusal,
   warnedChange,
   warnedPreview,
-  withChecks,
+  withCheck,
   withServiceWarnings,
   type Fleet,
 } from '../reports/index.js'
@@ -83,9 +82,9 @@ export function changesService(
   reader: ReaderIdentity,
 ): UntypedServiceImplementation {
   const methods = changesMethods
-  const { olderReaders, skippedStages } = context.units
-  const checks = [olderReaders, skippedStages].filter((check) => check !== undefined)
-  const checkedNode = (): Pick<NodePort, 'submit'> => withChecks(node, checks)
+  const { skippedStages } = context.units
+  const checkedNode = (): Pick<NodePort, 'submit'> =>
+    skippedStages === undefined ? node : withCheck(node, skippedStages)
   const submitting = (name: keyof typeof typesOf): ReturnType<typeof unary> =>
     unary(
       context,
@@ -216,7 +215,10 @@ export function changesService(
       const warned = isReviewed ? await withServiceWarnings(context.units, value, command) : value
       const diff = await timeSlices.run(encodeDiff(value))
       const tier = readReport(risk)?.tier ?? 'low'
-      const refusal = isAccepted && (await timeSlices.run(firstRefusal(checks, command, tier)))
+      const refusal =
+        isAccepted &&
+        skippedStages &&
+        (await timeSlices.run(skippedStages.refusalOf(command, tier)))
       const result = refusal ? ({ kind: 'refused', refusal } as const) : warned.result
       const preview = { ...explainedPreview({ ...warned, result }, context.wallMs()), diff: [] }
       return joined([...diff, methods.preview.response.encode({ preview, risk, revision })])

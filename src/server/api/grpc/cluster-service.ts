@@ -22,7 +22,7 @@ export function clusterService(
       if (silentLeader !== undefined) await node.leaderSilent(silentLeader)
       const status = reportStatus(node.status(), { ...context, nowMs: Date.now() }, context)
       const ongoingIncidents = context.units.incidents.ongoingFor(node.filter())
-      return { ...status, ongoingIncidents, olderReadersAt: context.units.olderReadersAt() }
+      return { ...status, ongoingIncidents }
     }),
     reportBackup: unary(context, clusterMethods.reportBackup, async ({ token, ...report }) => {
       if (context.maintenance === undefined) {

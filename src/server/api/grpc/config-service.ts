@@ -5,14 +5,14 @@ import { prefixesIn } from '../../../base/prefixes.js'
 import type { Steps } from '../../../base/steps.js'
 import type { EntryReads } from '../../node/ports/index.js'
 import { definedFields } from '../../../base/defined-fields.js'
-import { configMethods, readVerifiedLevel } from '../../../wire/index.js'
+import { configMethods } from '../../../wire/index.js'
 import { readInSlices, valueAt } from '../reading/index.js'
 import * as fields from './fields.js'
 import { joined, serverStream, unary } from './handlers.js'
 import { listLimitMax } from './limits.js'
 import { listPage } from './list-page.js'
 import { receiptSet } from './more-receipts.js'
-import { callerOf, noteIfOlder, observeWatch } from './observe-readers.js'
+import { callerOf, observeWatch } from './observe-readers.js'
 import type { ReportContext } from './report-handlers.js'
 import type { Watches } from './watches.js'
 
@@ -62,11 +62,6 @@ export function configService(
       }
       noteRead(caller.peer, prefixesIn(query))?.()
       const level = fields.watchReceipts(request.receipts)
-      if (level !== null)
-        noteIfOlder(context, caller, () => ({
-          ...callerOf(context, caller.peer),
-          prefix: query.prefix,
-        }))
       const how = { consistency: fields.consistency(request), caller }
       const { value, revision } = await readInSlices(node, how, listPage(node.versions, query))
       const { entries, next, changeIds } = value
@@ -99,9 +94,8 @@ export function configService(
       )
       const prefixes = prefixesIn(query)
       const isEdge = query.everyStage === true || undefined
-      const known = isEdge && readVerifiedLevel(call.metadata.get('user-agent')[0])
       const ends = [
-        noteRead(call.getPeer(), prefixes, definedFields({ name: consumer, isEdge, level: known })),
+        noteRead(call.getPeer(), prefixes, definedFields({ name: consumer, isEdge })),
         ...(reader
           ? prefixes.map((one) => context.reports?.reading(reader, one, context.reader))
           : []),

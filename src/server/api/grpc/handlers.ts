@@ -36,8 +36,6 @@ export interface ServiceContext {
   readonly wallMs: () => number
   /** Throws if clients should use another node. If absent, all calls are served. */
   readonly refuse?: ((method?: string, request?: unknown) => void) | undefined
-  /** Called with the address of a verifying reader from before feature level 15, or of its edge. */
-  readonly onOlderReader?: ((peer: string) => void) | undefined
   /** Is told of readers that cannot follow. */
   readonly sightings?: Sightings | undefined
   readonly cut?: (peer: string) => void
@@ -121,7 +119,6 @@ export function unary<Request, Response>(
     // grpc-js reports every finished call as cancelled, even after a successful response.
     const caller: Caller = {
       peer,
-      userAgent: () => call.metadata.get('user-agent')[0],
       isOver: () => call.cancelled,
       whenOver: (then) => (call.cancelled ? then() : void call.once('cancelled', then)),
       disconnect: () => context.cut?.(peer),

@@ -1,60 +1,29 @@
-/** Tells from their calls which verifying readers cannot follow. Older builds say nothing about that themselves. */
+/** Tells from their calls which verifying readers cannot follow. */
 import type { ServerUnaryCall } from '@grpc/grpc-js'
-import { documentIn, hasFeature, readersLevel } from '../../../core/approval/index.js'
+import { documentIn } from '../../../core/approval/index.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import type { CountersignError } from '../../../base/errors.js'
 import { isReceiptRestricted } from '../../../base/refusals/read-texts.js'
 import type { PresentState } from '../../node/ports/index.js'
-import { readVerifiedLevel } from '../../../wire/index.js'
 import type { ReaderFinding } from '../../../domain/queries/index.js'
 import type { ReaderIdentity } from '../access/index.js'
-import type { Caller } from '../reading/index.js'
 import { addressOf, type ServiceContext } from './handlers.js'
 import type { StreamRequest, WatchObserver } from './watches.js'
 
-type Call = Pick<ServerUnaryCall<Buffer, Buffer>, 'metadata' | 'getPeer' | 'once'>
+type Call = Pick<ServerUnaryCall<Buffer, Buffer>, 'metadata' | 'getPeer'>
 type Who = Omit<ReaderFinding, 'kind'>
 
 export interface ReaderContext extends ServiceContext {
   readonly reader: ReaderIdentity
 }
 
-const repeatMs = 10_000
 /** A stream may break once or twice at the same place by chance. */
 const attemptsOfStuck = 3
-const unnamedLevel = 14
 
 export function callerOf({ reader }: ReaderContext, peer: string): Who {
   // A trial that cannot read is no fault of the running service.
   const person = reader.notCounted() === null && !reader.hasTrialKey ? reader.person : null
   return { host: addressOf(peer), ...(person !== null && { person, isFault: true }) }
-}
-
-/** Call it for each call that wants receipts. Returns the level of an older reader. */
-export function noteIfOlder(
-  context: ReaderContext,
-  caller: Pick<Caller, 'peer' | 'userAgent'>,
-  who: () => Who,
-): number | undefined {
-  const { onOlderReader, sightings } = context
-  const named = readVerifiedLevel(caller.userAgent?.())
-  // Version 0.2 names no level, but nor does a program with a gRPC client of its own.
-  if (named >= readersLevel || (named === 0 && onOlderReader === undefined)) return undefined
-  const level = named === 0 ? unnamedLevel : named
-  if (!hasFeature(named, 'largeChanges')) onOlderReader?.(caller.peer)
-  sightings?.note({ ...who(), kind: 'older', level, isFault: false })
-  return level
-}
-
-/** A watch can be quiet for hours, so an older reader is noted again for as long as it lasts. */
-function noteWhileOlder(context: ReaderContext, call: Call, who: Who): number | undefined {
-  const caller = { peer: call.getPeer(), userAgent: () => call.metadata.get('user-agent')[0] }
-  const level = noteIfOlder(context, caller, () => who)
-  if (level === undefined) return undefined
-  const timer = setInterval(() => noteIfOlder(context, caller, () => who), repeatMs).unref()
-  // grpc-js reports every finished call as cancelled.
-  call.once('cancelled', () => clearInterval(timer))
-  return level
 }
 
 /** A reader that cannot verify a change drops its watch, and asks for the same change again on the same connection. */
@@ -68,7 +37,6 @@ export function observeWatch(
   const peer = call.getPeer()
   const what = definedFields({ name: consumer, isEdge: everyStage })
   const who = { ...callerOf(context, peer), ...what }
-  const level = noteWhileOlder(context, call, { ...who, prefix })
   const attempt = sightings?.attempt(
     who,
     JSON.stringify([peer, prefix, consumer, reader?.unit, afterRevision]),
@@ -87,7 +55,7 @@ export function observeWatch(
       if (recheck || afterRevision === undefined || !(error ? isRefused : wasOffered)) return
       if ((attempt?.() ?? 0) < attemptsOfStuck) return
       const kind = error && isReceiptRestricted(error) ? 'restricted' : 'stuck'
-      sightings?.note({ ...who, kind, revision: afterRevision, ...definedFields({ level }) })
+      sightings?.note({ ...who, kind, revision: afterRevision })
     },
   }
 }

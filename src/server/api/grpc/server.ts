@@ -85,7 +85,7 @@ export interface ApiOptions extends PortOptions {
   readonly tickMs?: number
 }
 
-export interface PortOptions extends Pick<ServiceContext, 'onOlderReader' | 'sightings'> {
+export interface PortOptions extends Pick<ServiceContext, 'sightings'> {
   /** host:port; port 0 takes a free one. */
   readonly listen: string
   /** `plaintext` is refused on anything but loopback. */
@@ -253,7 +253,6 @@ async function serve(
     callers,
     wallMs,
     cut,
-    onOlderReader: options.onOlderReader,
     sightings: options.sightings,
     ...(tracing && { tracing }),
   }

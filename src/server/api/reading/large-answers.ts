@@ -10,7 +10,6 @@ export interface Caller {
   isOver(): boolean
   whenOver(callback: () => void): void
   disconnect(): void
-  userAgent?(): unknown
 }
 
 export interface SlotLimits {

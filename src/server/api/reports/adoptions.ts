@@ -23,7 +23,6 @@ import type { DeliveredChange, ReaderFinding } from '../../../domain/queries/ind
 import type { TrialDispatcher } from '../trials/index.js'
 import { withVerdict } from './advice.js'
 import type { SkippedStagesCheck } from './skipped-stages.js'
-import type { OlderReadersCheck } from './older-readers.js'
 import { noIncidentNews, type IncidentNews } from './incident-news.js'
 import { adoptionsMax } from './limits.js'
 
@@ -49,7 +48,6 @@ export interface Fleet extends UnitsPort {
   readonly trials?: TrialDispatcher | undefined
   readonly turnTimes?: TurnTimes
   readonly skippedStages?: SkippedStagesCheck
-  readonly olderReaders?: OlderReadersCheck | undefined
   readonly incidents: IncidentNews
   /** Returns the running rollouts and the latest changes, restricted ones too. */
   readonly deliveries: () => readonly DeliveredChange[]
@@ -57,13 +55,9 @@ export interface Fleet extends UnitsPort {
   readonly signalProblems: (names: readonly string[]) => readonly SignalProblem[]
   /** Returns undefined while the node starts. */
   readonly findings?: (() => Findings | undefined) | undefined
-  /** Returns the nodes that a verifying reader from before feature level 15 has recently used. */
-  olderReadersAt(): readonly string[]
-  /** Returns the recent readers that a private cluster would not serve, and the edges that are too old for one. */
+  /** Returns the recent readers that a private cluster would not serve. */
   readonly guests?: () => readonly ReaderFinding[]
-  /** Returns a recent verifying reader from before feature level 16, whichever node it used. */
-  readerBeforeStanding(): ReaderFinding | undefined
-  /** Returns the readers that cannot follow or are old, whichever node they use. */
+  /** Returns the readers that cannot follow, whichever node they use. */
   readers(): readonly ReaderFinding[]
 }
 
@@ -74,8 +68,6 @@ export const noUnits: Fleet = {
   listensSince: () => 0,
   deliveries: () => [],
   signalProblems: () => [],
-  olderReadersAt: () => [],
-  readerBeforeStanding: () => undefined,
   readers: () => [],
   incidents: noIncidentNews,
 }

@@ -1,11 +1,5 @@
-/** Names the readers that a change would stop by making the cluster private, and the edges that would ignore a redaction. */
-import {
-  decodeDocuments,
-  isPrivacy,
-  isRedaction,
-  type Op,
-  type Readers,
-} from '../../../core/approval/index.js'
+/** Names the readers that a change would stop by making the cluster private. */
+import { decodeDocuments, isPrivacy, type Op, type Readers } from '../../../core/approval/index.js'
 import type { ReaderFinding } from '../../../domain/queries/index.js'
 import { readerName } from '../../../domain/wording/review/index.js'
 
@@ -15,17 +9,8 @@ export function warnOfGuests(
   guests: readonly ReaderFinding[],
   isOpen: (prefix: string) => boolean,
 ): readonly string[] {
-  const documents = readersIn(ops)
-  const olderEdges = guests.filter(({ prefix }) => prefix === undefined)
-  const warnings: string[] = []
-  if (documents.some(isPrivacy)) {
-    for (const guest of guests) warnings.push(`${placedName(guest)} ${whyItStops(guest, isOpen)}`)
-  }
-  for (const edge of documents.some(isRedaction) ? olderEdges : []) {
-    warnings.push(
-      `${placedName(edge)} runs version 0.5 or older, and would go on serving the redacted change. Upgrade it.`,
-    )
-  }
+  if (!readersIn(ops).some(isPrivacy)) return []
+  const warnings = guests.map((guest) => `${placedName(guest)} ${whyItStops(guest, isOpen)}`)
   return [...new Set(warnings)]
 }
 
@@ -42,14 +27,10 @@ function placedName(guest: ReaderFinding): string {
 }
 
 function whyItStops(
-  { person, prefix, isEdge }: ReaderFinding,
+  { person, prefix = '/', isEdge }: ReaderFinding,
   isOpen: (prefix: string) => boolean,
 ): string {
   const invite = '`countersign invite NAME --kind service`'
-  if (prefix === undefined) {
-    const key = person === undefined ? `, and give it a key: ${invite}` : ''
-    return `would stop: it runs version 0.5 or older, and knows no members. First upgrade it${key}.`
-  }
   const place = isOpen(prefix) ? prefix : 'a restricted path'
   if (person !== undefined) {
     const next = `countersign invite ${person} --reads PREFIX`

@@ -1,14 +1,8 @@
 /**
- * Remembers the readers that a private cluster would not serve, and the edges that are too old to enforce it, so that the
- * review of such a change can name them. Any caller can add to this, so nothing is refused because of it.
+ * Remembers the readers that a private cluster would not serve, so that the review of such a change can name them. Any
+ * caller can add to this, so nothing is refused because of it.
  */
-import {
-  documentIn,
-  hasFeature,
-  isSystemPath,
-  isWithin,
-  serviceScopeOf,
-} from '../../../core/approval/index.js'
+import { documentIn, isSystemPath, isWithin, serviceScopeOf } from '../../../core/approval/index.js'
 import type { ReaderFinding } from '../../../domain/queries/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 import { guestMs, guestsMax } from './limits.js'
@@ -21,7 +15,8 @@ interface Visit {
   untilMs: number
 }
 
-export const isGuest = ({ kind }: ReaderFinding): boolean => kind === 'guest'
+export const isGuest = ({ kind, prefix }: ReaderFinding): boolean =>
+  kind === 'guest' && prefix !== undefined
 
 export class Guests {
   readonly #nowMs: () => number
@@ -34,9 +29,7 @@ export class Guests {
 
   /** Notes a read of these prefixes. Returns the function to call when the read is over. */
   reading(present: PresentState, caller: Caller, prefixes: readonly string[]): () => void {
-    const { person, isEdge = false, level } = caller
-    if (isEdge && level !== undefined && !hasFeature(level, 'privateClusters'))
-      return this.note({ ...caller, kind: 'guest' })
+    const { person } = caller
     const entry = person === undefined ? undefined : present.get(`/sys/people/${person}`, 'tree')
     const scope = person === undefined ? [] : serviceScopeOf(documentIn('person', entry))
     const prefix = scope && prefixes.find((one) => !isSystemPath(one) && !isWithin(scope, one))

@@ -36,13 +36,11 @@ export const sightingMs = 20_000
 export const sightingSourcesMax = 100
 /** One source cannot fill the verdict. */
 export const sightingsPerSourceMax = 20
-/** The prefixes of older readers that a server passes on. The replicas of a service count once. */
-export const olderReadersMax = 1000
-/** All callers without a key are one source. */
-export const olderReadersPerSourceMax = 250
 /** Enough for every watch of a server to fail at once. */
 export const attemptsKeptMax = 20_000
 /** A review names the readers that have read within this time. */
 export const guestMs = 10 * 60_000
 /** Readers with a key, and hosts without one, that a server remembers for that. */
 export const guestsMax = 100
+/** A node passes on both kinds. */
+export const peerGuestsMax = 2 * guestsMax

@@ -16,7 +16,6 @@ import { IncidentSurvey, type SurveyReads } from './incident-survey.js'
 import { ReportIntake } from './intake.js'
 import { waitingReportBytesMax } from './limits.js'
 import { Listening, reportTickMs } from './listening.js'
-import { OlderReadersCheck, type OlderReadersReads } from './older-readers.js'
 import { ReaderSurvey } from './reader-survey.js'
 import { ReportRelay } from './relay.js'
 import type { Sightings } from './sightings.js'
@@ -28,9 +27,7 @@ export interface NodeReportsOptions extends Pick<
   'deliveries' | 'findings' | 'review' | 'signalProblems' | 'trials'
 > {
   readonly present: PresentState
-  readonly reads: SurveyReads & SkippedStagesReads & DeliveryReads & OlderReadersReads
-  /** Readers of version 0.3 refuse the genesis of a newer cluster, so there a caller can only pretend to be one. */
-  readonly mayHaveOlderReaders?: boolean
+  readonly reads: SurveyReads & SkippedStagesReads & DeliveryReads
   readonly clock: Pick<Clock, 'wallMs' | 'after'>
   readonly peers: PeerReports
   /** The detector's key, with which this node relays plain reports. */
@@ -42,17 +39,14 @@ const frameEveryMs = 25
 const frameBytes = 64 * 1024
 /** The registry takes a peer's units for unknown, and not silent, if it is not heard this often. */
 const heartbeatMs = 2 * reportTickMs
-/** An older reader counts for this long after its last call, which outlasts its restart. */
-const olderReaderMs = 10 * 60_000
 const surveyEveryMs = 2000
 
 interface Outgoing {
   readonly reports: Envelope[]
   readonly missed: Set<Id>
   bytes: number
-  olderReader?: true
   readers?: readonly ReaderFinding[]
-  olderReaders?: readonly ReaderFinding[]
+  guests?: readonly ReaderFinding[]
   trialPrograms?: readonly TrialProgram[]
 }
 
@@ -64,7 +58,6 @@ export class NodeReports implements Fleet {
   readonly trials: Fleet['trials']
   readonly incidents: IncidentSurvey
   readonly skippedStages: SkippedStagesCheck
-  readonly olderReaders: OlderReadersCheck | undefined
   readonly intake: ReportIntake
   readonly sightings: Sightings
   readonly turnTimes = new TurnTimes()
@@ -73,7 +66,6 @@ export class NodeReports implements Fleet {
   readonly #listening: Listening
   readonly #relay: ReportRelay
   readonly #outgoing = new Map<string, Outgoing>()
-  readonly #olderReaderSeenMs = new Map<string, number>()
   #incomingBytes = 0
   #incoming = Promise.resolve()
   #advancing: Promise<void> | null = null
@@ -93,12 +85,6 @@ export class NodeReports implements Fleet {
     this.#survey = new ReaderSurvey(this, present, () => this.#listening.now())
     this.incidents = new IncidentSurvey(this, options.reads)
     this.skippedStages = new SkippedStagesCheck(this, options.reads)
-    if (options.mayHaveOlderReaders === true)
-      this.olderReaders = new OlderReadersCheck(
-        () => this.#survey.olderReaders,
-        options.reads,
-        () => clock.wallMs(),
-      )
     this.sightings = this.#survey.sightings
     this.#listening = new Listening(() => clock.wallMs(), { standsIn: standsInBy(present, clock) })
     this.#relay = new ReportRelay({
@@ -141,28 +127,8 @@ export class NodeReports implements Fleet {
     return this.#listening.registry.startedAt
   }
 
-  /** Tells all nodes that an older reader uses this one, whose id is `nodeId`. */
-  noteOlderReader(nodeId: string): void {
-    this.#olderReaderSeenMs.set(nodeId, this.#options.clock.wallMs())
-    for (const peer of this.#options.peers.ids()) this.#to(peer).olderReader = true
-    this.#flushSoon()
-  }
-
-  olderReadersAt(): readonly string[] {
-    const sinceMs = this.#options.clock.wallMs() - olderReaderMs
-    return [...this.#olderReaderSeenMs].flatMap(([id, atMs]) => (atMs > sinceMs ? id : [])).sort()
-  }
-
   guests(): readonly ReaderFinding[] {
     return this.#survey.guests
-  }
-
-  readerBeforeStanding(): ReaderFinding | undefined {
-    return this.#survey.readerBeforeStanding
-  }
-
-  hasOlderEdge(): boolean {
-    return this.#survey.hasOlderEdge
   }
 
   readers(): readonly ReaderFinding[] {
@@ -208,11 +174,11 @@ export class NodeReports implements Fleet {
     // A node that cannot read its state keeps the last lists.
     await timeSlices.run(this.incidents.update(this.#listening.now())).catch(() => undefined)
     await timeSlices.run(this.#survey.update()).catch(() => undefined)
-    const { own, ownOlder } = this.#survey
-    if (own.length + ownOlder.length === 0) return
+    const { own, ownGuests } = this.#survey
+    if (own.length + ownGuests.length === 0) return
     for (const peer of this.#options.peers.ids()) {
       this.#to(peer).readers = own
-      this.#to(peer).olderReaders = ownOlder
+      this.#to(peer).guests = ownGuests
     }
     this.#flushSoon()
   }
@@ -271,11 +237,10 @@ export class NodeReports implements Fleet {
     }
     const news = {
       missed: [...outgoing.missed],
-      ...definedFields(outgoing, ['olderReader', 'olderReaders', 'readers', 'trialPrograms']),
+      ...definedFields(outgoing, ['guests', 'readers', 'trialPrograms']),
     }
     if (this.#options.peers.send(peer, { envelopes, ...news })) {
-      delete outgoing.olderReader
-      delete outgoing.olderReaders
+      delete outgoing.guests
       delete outgoing.readers
       delete outgoing.trialPrograms
       outgoing.reports.splice(0, envelopes.length)
@@ -287,10 +252,9 @@ export class NodeReports implements Fleet {
 
   /** A frame that is dropped here does not count as heard, so its units do not fall silent. */
   #received(from: string, passed: PassedReports): void {
-    if (passed.readers ?? passed.olderReaders)
-      this.#survey.heard(from, passed.readers ?? [], passed.olderReaders)
+    if (passed.readers ?? passed.guests)
+      this.#survey.heard(from, passed.readers ?? [], passed.guests ?? [])
     if (passed.trialPrograms) this.trials?.hear(passed.trialPrograms)
-    if (passed.olderReader) this.#olderReaderSeenMs.set(from, this.#options.clock.wallMs())
     if (this.#incomingBytes > waitingReportBytesMax) return
     const bytes = passed.envelopes.reduce((sum, { body }) => sum + body.length, 256)
     this.#incomingBytes += bytes

@@ -1,6 +1,6 @@
-/** What a node or an edge has recently seen of readers that cannot follow, or are old. Any caller can add to it. */
+/** What a node or an edge has recently seen of readers that cannot follow. Any caller can add to it. */
 import { isIP } from 'node:net'
-import { isId, isPath, readersLevel } from '../../../core/approval/index.js'
+import { isId, isPath } from '../../../core/approval/index.js'
 import { selectFindings } from '../../../domain/wording/review/index.js'
 import { sha256OfText } from '../../../core/signing/index.js'
 import type { ReaderFinding } from '../../../domain/queries/index.js'
@@ -8,8 +8,6 @@ import { Guests, isGuest } from './guests.js'
 import {
   attemptsKeptMax,
   guestsMax,
-  olderReadersMax,
-  olderReadersPerSourceMax,
   sightingMs,
   sightingSourcesMax,
   sightingsPerSourceMax,
@@ -31,25 +29,19 @@ interface Room {
 const kindsOfEdges: readonly string[] = ['lost-access', 'disk-full', 'alarm', 'certificate']
 const kindsAtEdges: readonly string[] = [
   ...kindsOfEdges,
-  'older',
   'stuck',
   'restricted',
   'skipping',
   'locked-out',
-  'guest',
 ]
 /** An edge repeats what it sees every five seconds. */
 const passedOnMs = 12_000
-
-export const isOlder = ({ level = readersLevel }: ReaderFinding): boolean => level < readersLevel
 
 export class Sightings {
   readonly guests: Guests
   readonly #nowMs: () => number
   readonly #anonymous: Room = { bySource: new Map(), attempts: new Map() }
   readonly #identified: Room = { bySource: new Map(), attempts: new Map() }
-  /** By the person on whose word they rest. Callers without a key share the empty name. */
-  readonly #older: Room['bySource'] = new Map()
 
   constructor(nowMs: () => number = () => performance.now()) {
     this.#nowMs = nowMs
@@ -63,10 +55,7 @@ export class Sightings {
   /** Takes an edge's word for itself and its readers. That word is worth no more than the edge's own identity. */
   passedOn(edge: Caller, findings: readonly ReaderFinding[]): void {
     const taken = [
-      ...findings
-        .filter((one) => one.kind !== 'older' && !isGuest(one))
-        .slice(0, sightingsPerSourceMax),
-      ...findings.filter(({ kind }) => kind === 'older').slice(0, olderReadersPerSourceMax),
+      ...findings.filter(({ kind }) => kindsAtEdges.includes(kind)).slice(0, sightingsPerSourceMax),
       ...findings.filter(isGuest).slice(0, guestsMax),
     ]
     for (const one of taken) {
@@ -83,8 +72,7 @@ export class Sightings {
       }
       const areIds = [person, name].every((id) => id === undefined || isId(id))
       // The zone of an IPv6 address can be any text.
-      if (!kindsAtEdges.includes(kind) || !areIds || isIP(host) === 0 || host.includes('%'))
-        continue
+      if (!areIds || isIP(host) === 0 || host.includes('%')) continue
       const isFault = one.isFault === true && person !== undefined && edge.person !== undefined
       const finding = { ...one, isFault, through: edge.person ?? edge.host ?? '' }
       if (isGuest(one)) this.guests.note(finding, passedOnMs)()
@@ -115,11 +103,6 @@ export class Sightings {
     return selectFindings(rooms.flatMap(({ bySource }) => this.#sweep(bySource)))
   }
 
-  /** Returns each older reader with each prefix that it reads. */
-  older(): readonly ReaderFinding[] {
-    return this.#sweep(this.#older).slice(-olderReadersMax)
-  }
-
   #sweep(bySource: Room['bySource']): readonly ReaderFinding[] {
     const nowMs = this.#nowMs()
     const found: ReaderFinding[] = []
@@ -133,21 +116,12 @@ export class Sightings {
     return found
   }
 
-  #keepOlder({ person: source = '' }: Caller, finding: ReaderFinding, forMs: number): void {
-    const sightings = this.#older.get(source) ?? new Map<string, Sighting>()
-    const key = JSON.stringify([finding.person, finding.prefix, finding.isEdge])
-    putLast(sightings, key, { finding, untilMs: this.#nowMs() + forMs }, olderReadersPerSourceMax)
-    putLast(this.#older, source, sightings, olderReadersMax)
-  }
-
   #keep(from: Caller, seen: ReaderFinding, forMs: number): void {
-    if (seen.kind === 'older' && isOlder(seen)) this.#keepOlder(from, seen, forMs)
     // Everybody may see the verdict, so it names no path.
     const { prefix: _prefix, ...finding } = seen
     const { bySource } = this.#roomOf(from)
     const { kind, person, host, name, isEdge, isFault } = finding
-    // Old readers that follow may be many, and must not push out those that have stopped, or old edges.
-    const source = kind === 'older' ? `older ${isEdge === true}` : (from.person ?? from.host ?? '')
+    const source = from.person ?? from.host ?? ''
     const sightings = bySource.get(source) ?? new Map<string, Sighting>()
     const key = JSON.stringify([kind, person ?? host, name, isEdge, isFault])
     putLast(sightings, key, { finding, untilMs: this.#nowMs() + forMs }, sightingsPerSourceMax)

@@ -14,28 +14,14 @@ export interface SubmitCheck {
 
 type Submitter = Pick<NodePort, 'submit'>
 
-export function* firstRefusal(
-  checks: readonly SubmitCheck[],
-  command: Command,
-  tier: Tier,
-): Steps<Refusal | null> {
-  for (const check of checks) {
-    const found = yield* check.refusalOf(command, tier)
-    if (found !== null) return found
-  }
-  return null
-}
-
-/** Puts the checks in front of the node, for one call or stream. Its messages keep their order. */
-export function withChecks(node: Submitter, checks: readonly SubmitCheck[]): Submitter {
+/** Puts the check in front of the node, for one call or stream. Its messages keep their order. */
+export function withCheck(node: Submitter, check: SubmitCheck): Submitter {
   let checking: Promise<unknown> | undefined
   return {
     submit: async (command) => {
-      if (checking === undefined && !checks.some((one) => one.mayApply(command)))
-        return node.submit(command)
-      const check = (): Promise<Refusal | null> =>
-        timeSlices.run(firstRefusal(checks, command, 'low'))
-      const checked = checking?.then(check, check) ?? check()
+      if (checking === undefined && !check.mayApply(command)) return node.submit(command)
+      const run = (): Promise<Refusal | null> => timeSlices.run(check.refusalOf(command, 'low'))
+      const checked = checking?.then(run, run) ?? run()
       checking = checked
       const found = await checked
       if (checking === checked) checking = undefined

@@ -10,12 +10,6 @@ import {
 import { filterInSteps } from '../../../base/lists-in-steps.js'
 import { shortId } from '../../../base/short-id.js'
 import type { Steps } from '../../../base/steps.js'
-import { readerName } from '../../../domain/wording/review/index.js'
-import {
-  olderReadersText,
-  warnOfRoutineChange,
-  whyOlderReadersStop,
-} from '../../../domain/wording/documents/index.js'
 import {
   countingReporters,
   distinctReporters,
@@ -48,8 +42,6 @@ export function* warnedChange(
   const isOver = rollout === undefined || ['everywhere', 'ended'].includes(rollout.state)
   const stages = isOver ? [] : rollout.plan
   const open = state === 'OPEN' || state === 'APPROVED' ? revisions.at(-1) : undefined
-  // The page uses a standing approval without a preview, so the approval keeps its warning.
-  const ahead = change.standingApproval === undefined ? open : revisions.at(-1)
   const part = open && partOf(change.changeId) && decodeProposal(open.envelope)
   const systemOps =
     open && change.kind !== 'config' ? (decodeProposal(open.envelope)?.ops ?? []) : []
@@ -58,7 +50,6 @@ export function* warnedChange(
     ...(part ? yield* warnOfPart(now, port, part) : []),
     ...(yield* warnOfStages(now, port, { stages, paths, rules, isActive: state === 'ACTIVE' })),
     ...(open && port.skippedStages ? yield* port.skippedStages.warningsAbout(open, change) : []),
-    ...(ahead ? yield* warnOfOlderReaders(now, port, ahead.envelope, rules) : []),
     ...(open ? warnOfHidingRevision(now(), change) : []),
     ...(yield* warnOfLevel(now, systemOps)),
     ...warnOfGuests(systemOps, port.guests?.() ?? [], now().filterFor(null).mayWatch),
@@ -83,7 +74,6 @@ export function* warnedPreview(
   const warnings = [
     ...(preview.warnings ?? []),
     ...(yield* warnOfStages(now, port, { stages, paths: diff.map(({ path }) => path), rules })),
-    ...(yield* warnOfOlderReaders(now, port, envelope, rules)),
     ...(yield* warnOfLevel(now, ops)),
     ...warnOfGuests(ops, port.guests?.() ?? [], now().filterFor(null).mayWatch),
     ...warnOfOwnVeto(now(), ops, rules),
@@ -115,24 +105,6 @@ function warnOfRollout({ explanation }: PreviewView): readonly string[] {
     const id = shortId(changeId)
     return `This change will wait for the rollout of change ${id}, and goes stale if that is rolled back. To take its place instead, propose it with --replace ${id}`
   })
-}
-
-function* warnOfOlderReaders(
-  now: () => ConfigReads,
-  port: Fleet,
-  envelope: Envelope,
-  rules: readonly EffectiveRule[],
-): Steps<readonly string[]> {
-  const nodes = port.olderReadersAt()
-  const recent = port.readerBeforeStanding()
-  const body = nodes.length === 0 && recent === undefined ? null : decodeProposal(envelope)
-  if (body === null) return []
-  const reader = (port.olderReaders && (yield* port.olderReaders.endangeredBy(body))) ?? recent
-  const warning = reader && warnOfRoutineChange(body, readerName(reader))
-  if (warning !== undefined) return [warning]
-  if (nodes.length === 0) return []
-  const why = whyOlderReadersStop(body, envelope.body.length, rules, now().status())
-  return why === null ? [] : [`${olderReadersText(nodes)} ${why}`]
 }
 
 interface Planned {

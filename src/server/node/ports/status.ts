@@ -296,8 +296,6 @@ export interface UnitsPort {
   isComplete(): boolean
   /** When the node began to listen. It knows nothing of the units that ended before. */
   listensSince(): number
-  /** True if an edge that does not know the seeds of rollouts has recently followed any node. */
-  hasOlderEdge?(): boolean
 }
 
 /** Records how long the stages of a request take. A node has none while tracing is off. */

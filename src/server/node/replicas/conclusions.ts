@@ -21,7 +21,6 @@ import {
   recoveryOf,
   reportersOf,
   selectionOf,
-  selectionOfPending,
   standingsOf,
   runningSince,
   hasUnheardPlaces,
@@ -58,7 +57,6 @@ export type Conclusion =
 export interface Situation extends Sight {
   readonly rulingOn: (changeId: Hex16) => Ruling | undefined
   readonly isSignalGood: (name: Id) => boolean
-  readonly hasOlderEdge?: boolean | undefined
   /** True if units of the change have failed recently. Its recovery is then followed however late it comes. */
   readonly hasHarmed?: (changeId: Hex16) => boolean
 }
@@ -250,13 +248,11 @@ export class Conclusions {
     }: RecentChange,
     reporters: Reporters,
     criteria: Criteria,
-    { nowMs, isSignalGood, reads, rulingOn, hasOlderEdge = false }: Situation,
+    { nowMs, isSignalGood, reads, rulingOn }: Situation,
   ): Steps<Conclusion | StageHold | null> {
     const { moves, stages = [], selections = [] } = delivery
     const [stage, next] = stages.slice(moves.length - 1)
     if (stage === undefined) return null
-    // An older edge ignores the seed, so it would serve a cut to other units than those that the stage waits for.
-    const isByName = hasOlderEdge && delivery.seed !== undefined
     const untried = wants.includes('select')
       ? yield* namesForServices(reach, reporters, { named: [], isGuarded: true })
       : []
@@ -278,12 +274,10 @@ export class Conclusions {
     }
     if (isStageClosed && !isGood) return null
     if (!isGood || untried.length > 0) {
-      if (!(isEmpty || isByName) || !wants.includes('select') || !('share' in stage)) return null
+      if (!isEmpty || !wants.includes('select') || !('share' in stage)) return null
       const hasSelected = (selections.at(-1)?.index ?? 0) >= (moves.at(-1)?.index ?? 0)
-      if (isEmpty && hasSelected && nowMs < emptySinceMs + selectAgainAfterMs) return null
-      const selection = yield* isEmpty
-        ? selectionOf(reach, reporters, stage.share, isByName)
-        : selectionOfPending(reach, reporters)
+      if (hasSelected && nowMs < emptySinceMs + selectAgainAfterMs) return null
+      const selection = yield* selectionOf(reach, reporters, stage.share)
       return (
         selection && { kind: 'tally', tally: { ...tallyOf('select', reporters, nowMs), selection } }
       )
@@ -308,7 +302,7 @@ export class Conclusions {
     if ((yield* lackOf(reporters, criteria, dueMs)) !== null) return null
     if (nowMs < lastedMs) return null
     const selects = next !== undefined && 'share' in next && next !== stages.at(-1)
-    const selection = selects ? yield* selectionOf(reach, reporters, next.share, isByName) : null
+    const selection = selects ? yield* selectionOf(reach, reporters, next.share) : null
     const tally = {
       ...tallyOf('pass', reporters, sinceMs),
       ...(selection && { selection }),

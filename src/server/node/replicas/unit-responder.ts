@@ -198,7 +198,6 @@ export class UnitResponder {
       obstacleOf: (changeId) => this.#obstacleOf(changeId, nowMs),
       rulingOn: (changeId) => this.#verdicts.about(changeId),
       isSignalGood,
-      hasOlderEdge: units.hasOlderEdge?.(),
       hasHarmed: (changeId) => this.#harms.of(changeId) !== undefined,
     }
     yield* this.#verdicts.update(changes, situation)

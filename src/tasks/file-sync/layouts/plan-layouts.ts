@@ -45,8 +45,6 @@ export interface OrderChoice {
   readonly isNewCluster: boolean
   /** True if no reader of the cluster is too old to know positions. */
   readonly hasPositions?: boolean
-  /** Leaves out a layout that rules for other paths would bind, since older readers cannot verify that. */
-  readonly suitsOlderReaders?: boolean
 }
 
 /** Programs that read an older cluster may not expect a layout among its values. */
@@ -212,8 +210,7 @@ export function planLayouts(comparing: Comparing): LayoutPlan {
   const remarks =
     order.asked === false ? [] : [...warnings, ...lossLines(lost), ...lostLines(unnamed)]
   for (const item of planned) {
-    const mayReach = hasEffects && order.suitsOlderReaders !== true
-    const around = mayReach ? undefined : ruleAroundLayout(governed, item.path)
+    const around = hasEffects ? undefined : ruleAroundLayout(governed, item.path)
     if (around === undefined) allowed.push(item)
     else remarks.push(`The order of names is not kept: ${layoutRefusal(item.path, around).message}`)
   }

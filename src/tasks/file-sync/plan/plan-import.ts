@@ -1,8 +1,7 @@
 /** Works out what an import proposes and withdraws. */
-import { hasFeature, isLayoutPath, type Readership } from '../../../core/approval/index.js'
+import { isLayoutPath, type Readership } from '../../../core/approval/index.js'
 import { ignoring } from '../../../base/failures.js'
 import { firstFew } from '../../../base/wording.js'
-import { hasPlaceholder } from '../../../domain/formats/index.js'
 import type { DiffView, EntryView } from '../../../domain/queries/index.js'
 import type { Author } from '../../../client/changes/index.js'
 import type { CountersignClient } from '../../../client/api/index.js'
@@ -18,7 +17,7 @@ import { findDrift, readLayoutRules, type Drift } from '../compare/find-drift.js
 import { withDigests } from '../read/named-settings.js'
 import { proposeLayouts } from '../layouts/propose-layouts.js'
 import { mayHold } from '../read/read-folder.js'
-import { plainOf, type Setting } from '../read/read-settings.js'
+import { type Setting } from '../read/read-settings.js'
 import { findMovedParts } from '../secrets/former-secrets.js'
 import { carrySecrets, sealSecrets, type Sealing } from '../secrets/seal-secrets.js'
 import { refuseReferences } from './refuse-references.js'
@@ -120,9 +119,7 @@ async function planEdits(client: CountersignClient, request: ImportRequest): Pro
     ...staying,
     ...wanted.flatMap(({ path, after }) => (after?.kind === 'sealed' ? path : [])),
   ]
-  const mayHaveOldReaders = !hasFeature(request.foundedAt, 'sealedParts')
   const caveats = [
-    ...(mayHaveOldReaders && wanted.some(getsParts) ? [oldReadersText] : []),
     ...movedPartLines(await findMovedParts(edits, request.copy.secrets)),
     ...temporaryLines(
       comparison,
@@ -143,7 +140,7 @@ async function planEdits(client: CountersignClient, request: ImportRequest): Pro
     entries,
     readership: rules.readership,
     ...(wanted.length === 0 && {
-      drift: findDrift(comparison, { ...rules, order: { ...order, suitsOlderReaders: false } }),
+      drift: findDrift(comparison, { ...rules, order }),
     }),
     blocked: layouts.blocked,
     restores: request.restores === true,
@@ -195,11 +192,5 @@ function movedPartLines(paths: readonly string[]): readonly string[] {
 }
 
 const namedMax = 10
-
-const oldReadersText =
-  'This import seals the secrets of a list one by one. Readers and edges of version 0.3 or older cannot deliver such a list, so update them first.'
-
-const getsParts = ({ before, after }: DiffView): boolean =>
-  hasPlaceholder(plainOf(after) ?? null) && !hasPlaceholder(plainOf(before) ?? null)
 
 const byPath = (a: DiffView, b: DiffView): number => (a.path < b.path ? -1 : 1)

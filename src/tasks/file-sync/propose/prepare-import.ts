@@ -1,5 +1,5 @@
 /** Compares the files with the cluster, and has the nodes check the changes that follow. Nothing is proposed yet. */
-import { hasFeature, limits } from '../../../core/approval/index.js'
+import { hasFeature } from '../../../core/approval/index.js'
 import {
   refusalOfSecrets,
   refuseMalformedFlags,
@@ -10,8 +10,6 @@ import {
 import { errorTable } from '../../../base/error-table.js'
 import { CountersignError } from '../../../base/errors.js'
 import { readLevel, type CountersignClient } from '../../../client/api/index.js'
-import { olderReadersLevel, olderReadersText } from '../../../domain/wording/documents/index.js'
-import { escapeLine } from '../../../domain/wording/review/index.js'
 import type { PlainWrite } from '../../../domain/risk/index.js'
 import { withoutSecrets } from '../../../domain/risk/secrets.js'
 import type { DiffView } from '../../../domain/queries/index.js'
@@ -48,18 +46,13 @@ export async function prepareImport(
   const client = await access.client()
   const { request, terms, single } = task
   const { origin, sealFor } = request
-  const inForce = await readLevel(client)
-  const mayAdapt = inForce > olderReadersLevel && terms.perChange === undefined
-  // Without an answer the import stays whole, and its preview still warns.
-  const older = mayAdapt ? (await client.status().catch(() => null))?.olderReadersAt : undefined
-  const level = older ? olderReadersLevel : inForce
-  const order = { ...request.order, suitsOlderReaders: older !== undefined }
-  const plan = await planImport(client, { ...request, alsoSecret, order })
+  const level = await readLevel(client)
+  const plan = await planImport(client, { ...request, alsoSecret })
   const { entries, overtaken, rolledBack } = plan
   refuseRolledBack(rolledBack, request.retry)
   // A pull request has one change. Where the nodes still accept a mixed one, its review warns.
   const { batches, why } =
-    single !== undefined && !hasFeature(inForce, 'sameReaders')
+    single !== undefined && !hasFeature(level, 'sameReaders')
       ? splitImport(plan.differences, level, terms.perChange)
       : splitByReaders(plan.differences, plan.readership, level, terms.perChange)
   const needed = batches.length
@@ -80,9 +73,7 @@ export async function prepareImport(
       ? []
       : [
           `This import is ${needed} separate changes. Each is approved, activated and rolled back on its own, so services may run with only a part of it.`,
-          older
-            ? `  ${escapeLine(olderReadersText(older))} They would stop at a larger change. To make one anyway, add --per-change ${limits.largeOpsMax}.`
-            : `  ${why}`,
+          `  ${why}`,
         ]
   const freed = single?.replaces === true ? 1 : overtaken.length
   const quota = await readQuota(access, client, freed)

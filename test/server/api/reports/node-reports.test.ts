@@ -292,16 +292,6 @@ await t.test('only a relay of the same group stands in, and never for a reporter
   t.end()
 })
 
-await t.test('every node hears of an older reader, and forgets it after ten minutes', async (t) => {
-  const { a, b, clock, until } = twoNodes()
-  const fromMs = clock.wallMs()
-  a.noteOlderReader('a')
-  await until(() => b.olderReadersAt().length > 0)
-  t.same([a.olderReadersAt(), b.olderReadersAt()], [['a'], ['a']])
-  await until(() => b.olderReadersAt().length === 0)
-  t.same([a.olderReadersAt(), Math.round((clock.wallMs() - fromMs) / 60_000)], [[], 10])
-})
-
 await t.test('a relay passes drift and its end on before its next heartbeat', async (t) => {
   let nowMs = Date.now()
   let sent = 0

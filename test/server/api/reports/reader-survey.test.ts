@@ -110,9 +110,7 @@ await t.test('units behind stopped turns are named at once, in a note', async (t
   }))
   state.units = ['a', 'b'].map((name) => unit(name, { revision: 1, labels }))
   t.match(after(0), [{ kind: 'stopped', revision: 1, units: 2, isFault: false }])
-  t.match(describeReaders(after(behindMsMax), 8).suspicion, [
-    { text: 'have harmed another replica' },
-  ])
+  t.match(describeReaders(after(behindMsMax)).suspicion, [{ text: 'have harmed another replica' }])
 })
 
 await t.test('a unit that restarts late on purpose fails no check', async (t) => {
@@ -134,14 +132,14 @@ await t.test(
     survey.sightings.note({ kind: 'stuck', person: 'shop', isFault: true })
     for (let n = 0; n < 5000; n++) {
       survey.sightings.note({
-        kind: n % 2 ? 'stuck' : 'older',
+        kind: 'stuck',
         host: `127.0.${n % 250}.1`,
         name: `a${n}`,
       })
       survey.sightings.note({ kind: 'stuck', person: 'busy', name: `a${n}`, isFault: true })
     }
-    const { fault, suspicion, older } = describeReaders(after(sightingMs - 1), 15)
-    t.same([fault.length, suspicion.length, older.length], [sightingsPerSourceMax + 1, 6, 4])
+    const { fault, suspicion } = describeReaders(after(sightingMs - 1))
+    t.same([fault.length, suspicion.length], [sightingsPerSourceMax + 1, 6])
     t.match([fault.at(-1)?.text, suspicion.at(-1)?.text], ['The reader shop', 'More readers'])
     t.same(after(1), [])
     t.end()
@@ -181,54 +179,12 @@ await t.test('only attempts that follow each other soon are repeats', (t) => {
   t.end()
 })
 
-await t.test(
-  'an older edge is noticed among many older readers, and remembered while it restarts',
-  async (t) => {
-    const { survey, after } = setup()
-    const noteReaders = (): void => {
-      for (let n = 0; n <= sightingsPerSourceMax; n++)
-        survey.sightings.note({ kind: 'older', level: 15, host: `127.0.0.${n}` })
-      after(1)
-    }
-    noteReaders()
-    t.equal(survey.hasOlderEdge, false)
-    survey.sightings.note({ kind: 'older', level: 15, host: '127.9.0.1', isEdge: true })
-    noteReaders()
-    after(2 * sightingMs)
-    t.equal(survey.hasOlderEdge, true)
-    after(10 * 60_000)
-    t.equal(survey.hasOlderEdge, false)
-  },
-)
-
-await t.test('all older readers are kept with their prefixes, until they are gone', async (t) => {
+await t.test('a reader that a node or an edge of 0.6 takes for old is not named', async (t) => {
   const { survey, after } = setup()
-  const older = { kind: 'older', level: 15, host: '127.0.0.1' }
-  const services = Array.from({ length: 50 }, (_, at) => ({
-    ...older,
-    person: `shop-${at}`,
-    prefix: `/prod/shop-${at}/`,
-  }))
-  survey.sightings.passedOn({ person: 'west' }, services)
-  for (let at = 0; at < 2000; at++) survey.sightings.note({ ...older, prefix: `/prod/${at}/` })
-  t.notMatch(JSON.stringify(after(1)), '/prod/', 'the verdict names no path')
-  t.equal(survey.olderReaders.filter(({ through }) => through === 'west').length, 50)
-  after(sightingMs)
-  t.same(survey.olderReaders, [])
+  const older = { kind: 'older', host: '127.0.0.1', prefix: '/prod/' }
+  const guest = { ...older, kind: 'guest' }
+  const lockedOut = { kind: 'locked-out', person: 'shop' }
+  survey.heard('node-2', [older, lockedOut], [older, guest, { kind: 'guest', isEdge: true }])
+  survey.sightings.passedOn({ person: 'west' }, [older])
+  t.same([after(1), survey.guests], [[lockedOut], [guest]])
 })
-
-await t.test(
-  'an older reader of another node is remembered for the reviews of ten minutes',
-  async (t) => {
-    const { survey, after } = setup()
-    survey.heard('node-2', [
-      { kind: 'locked-out', person: 'current' },
-      { kind: 'older', level: 15, person: 'job' },
-    ])
-    after(1)
-    after(9 * 60_000)
-    t.equal(survey.readerBeforeStanding?.person, 'job')
-    after(60_000)
-    t.equal(survey.readerBeforeStanding, undefined)
-  },
-)

@@ -4,7 +4,7 @@ import { waitingLabel } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
 import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
 import { SkippedStagesCheck } from '../../../../src/server/api/reports/skipped-stages.js'
-import { withChecks } from '../../../../src/server/api/reports/submit-checks.js'
+import { withCheck } from '../../../../src/server/api/reports/submit-checks.js'
 import type { Command } from '../../../../src/core/state-machine/index.js'
 import { listed, unit } from '../../../domain/rollouts/fleet.js'
 import { AuditHarness } from '../../../support/state-machine/audit-harness.js'
@@ -32,12 +32,12 @@ function nodeOf(harness: StateMachineHarness, units: readonly KnownUnit[]) {
     harness.machine.reads,
   )
   const submitted: Command[] = []
-  const node = withChecks(
+  const node = withCheck(
     {
       submit: (command) =>
         Promise.resolve({ kind: 'accepted', index: submitted.push(command), repeated: false }),
     },
-    [check],
+    check,
   )
   const send = (command: Command = harness.proposeCommand(first)) => node.submit(command)
   return { harness, check, submitted, send }

@@ -27,7 +27,6 @@ class Node extends StateMachineHarness {
   readonly changeId: string
   readonly responder: UnitResponder
   listensSince = 0
-  hasOlderEdge = false
   #listener: AppliedListener | undefined
   #units: readonly KnownUnit[] = []
   #sent: Statement[] = []
@@ -52,7 +51,6 @@ class Node extends StateMachineHarness {
         units: () => listed(this.#units),
         isComplete: () => true,
         listensSince: () => this.listensSince,
-        hasOlderEdge: () => this.hasOlderEdge,
       },
       node: {
         onApplied: (listener) => {
@@ -144,24 +142,6 @@ await t.test('a restarted node gives away no place whose unit it has never heard
   }
   t.same([await selectsAfter(false), await selectsAfter(true)], [true, false])
 })
-
-await t.test(
-  'a large stage is selected by name only while an older edge would miss its seed',
-  async (t) => {
-    const names = Array.from({ length: 400 }, (_, n) => `shop-${n}`)
-    for (const [level, hasOlderEdge, isByName] of [
-      [16, true, true],
-      [16, false, false],
-      [15, true, false],
-    ] as const) {
-      const node = new Node(level)
-      node.hasOlderEdge = hasOlderEdge
-      for (const command of await node.hear(names)) node.apply(command)
-      const [own] = node.change(node.changeId).rollout?.tallies ?? []
-      t.same([own?.verdict, own?.selection?.cutPpm === 0], ['select', isByName])
-    }
-  },
-)
 
 await t.test('a stage whose healthy units were restarted runs on, and asks nobody', async (t) => {
   const node = new Node(16)

@@ -15,7 +15,7 @@ from countersign.v1 import envelope_pb2 as countersign_dot_v1_dot_envelope__pb2
 
 from countersign.v1.envelope_pb2 import *
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x63ountersign/v1/audit.proto\x12\x0e\x63ountersign.v1\x1a\x1d\x63ountersign/v1/envelope.proto\"\x8f\x01\n\x11GetReceiptRequest\x12\x11\n\tchange_id\x18\x01 \x01(\t\x12\r\n\x05level\x18\x02 \x01(\t\x12\r\n\x05local\x18\x03 \x01(\x08\x12\x0f\n\x07lineage\x18\x04 \x01(\x08\x12\x17\n\x0fmore_change_ids\x18\x05 \x03(\t\x12\x0e\n\x06\x61s_set\x18\x06 \x01(\x08\x12\x0f\n\x07\x64\x65\x66late\x18\x07 \x01(\x08\"f\n\x12GetReceiptResponse\x12\x0f\n\x07receipt\x18\x01 \x01(\x0c\x12\x15\n\rmore_receipts\x18\x02 \x03(\x0c\x12\x13\n\x0breceipt_set\x18\x03 \x01(\x0c\x12\x13\n\x0bis_deflated\x18\x04 \x01(\x08\"y\n\x14GetCheckpointRequest\x12\r\n\x05known\x18\x01 \x01(\x04\x12\x0c\n\x04size\x18\x02 \x01(\x04\x12\x14\n\x0colder_reader\x18\x03 \x01(\x08\x12.\n\x07readers\x18\x04 \x03(\x0b\x32\x1d.countersign.v1.ReaderFinding\"\xe6\x01\n\rReaderFinding\x12\x0c\n\x04kind\x18\x01 \x01(\t\x12\x0e\n\x06person\x18\x02 \x01(\t\x12\x0c\n\x04name\x18\x03 \x01(\t\x12\x0c\n\x04host\x18\x04 \x01(\t\x12\x0f\n\x07through\x18\x05 \x01(\t\x12\x0f\n\x07is_edge\x18\x06 \x01(\x08\x12\x10\n\x08is_fault\x18\x07 \x01(\x08\x12\r\n\x05units\x18\x08 \x01(\r\x12\x10\n\x08revision\x18\t \x01(\x04\x12\r\n\x05level\x18\n \x01(\r\x12\'\n\x04\x64isk\x18\x0b \x01(\x0b\x32\x19.countersign.v1.DiskUsage\x12\x0e\n\x06prefix\x18\x0c \x01(\t\"]\n\tDiskUsage\x12\x12\n\nused_bytes\x18\x01 \x01(\x04\x12\x12\n\nfree_bytes\x18\x02 \x01(\x04\x12\x13\n\x0bused_inodes\x18\x03 \x01(\x04\x12\x13\n\x0b\x66ree_inodes\x18\x04 \x01(\x04\"R\n\x15GetCheckpointResponse\x12\x12\n\ncheckpoint\x18\x01 \x01(\x0c\x12\x13\n\x0b\x63onsistency\x18\x02 \x03(\x0c\x12\x10\n\x08revision\x18\x03 \x01(\x04\x32\xba\x01\n\x05\x41udit\x12S\n\nGetReceipt\x12!.countersign.v1.GetReceiptRequest\x1a\".countersign.v1.GetReceiptResponse\x12\\\n\rGetCheckpoint\x12$.countersign.v1.GetCheckpointRequest\x1a%.countersign.v1.GetCheckpointResponseP\x00\x62\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x63ountersign/v1/audit.proto\x12\x0e\x63ountersign.v1\x1a\x1d\x63ountersign/v1/envelope.proto\"\x8f\x01\n\x11GetReceiptRequest\x12\x11\n\tchange_id\x18\x01 \x01(\t\x12\r\n\x05level\x18\x02 \x01(\t\x12\r\n\x05local\x18\x03 \x01(\x08\x12\x0f\n\x07lineage\x18\x04 \x01(\x08\x12\x17\n\x0fmore_change_ids\x18\x05 \x03(\t\x12\x0e\n\x06\x61s_set\x18\x06 \x01(\x08\x12\x0f\n\x07\x64\x65\x66late\x18\x07 \x01(\x08\"f\n\x12GetReceiptResponse\x12\x0f\n\x07receipt\x18\x01 \x01(\x0c\x12\x15\n\rmore_receipts\x18\x02 \x03(\x0c\x12\x13\n\x0breceipt_set\x18\x03 \x01(\x0c\x12\x13\n\x0bis_deflated\x18\x04 \x01(\x08\"i\n\x14GetCheckpointRequest\x12\r\n\x05known\x18\x01 \x01(\x04\x12\x0c\n\x04size\x18\x02 \x01(\x04\x12.\n\x07readers\x18\x04 \x03(\x0b\x32\x1d.countersign.v1.ReaderFindingJ\x04\x08\x03\x10\x04\"\xdd\x01\n\rReaderFinding\x12\x0c\n\x04kind\x18\x01 \x01(\t\x12\x0e\n\x06person\x18\x02 \x01(\t\x12\x0c\n\x04name\x18\x03 \x01(\t\x12\x0c\n\x04host\x18\x04 \x01(\t\x12\x0f\n\x07through\x18\x05 \x01(\t\x12\x0f\n\x07is_edge\x18\x06 \x01(\x08\x12\x10\n\x08is_fault\x18\x07 \x01(\x08\x12\r\n\x05units\x18\x08 \x01(\r\x12\x10\n\x08revision\x18\t \x01(\x04\x12\'\n\x04\x64isk\x18\x0b \x01(\x0b\x32\x19.countersign.v1.DiskUsage\x12\x0e\n\x06prefix\x18\x0c \x01(\tJ\x04\x08\n\x10\x0b\"]\n\tDiskUsage\x12\x12\n\nused_bytes\x18\x01 \x01(\x04\x12\x12\n\nfree_bytes\x18\x02 \x01(\x04\x12\x13\n\x0bused_inodes\x18\x03 \x01(\x04\x12\x13\n\x0b\x66ree_inodes\x18\x04 \x01(\x04\"R\n\x15GetCheckpointResponse\x12\x12\n\ncheckpoint\x18\x01 \x01(\x0c\x12\x13\n\x0b\x63onsistency\x18\x02 \x03(\x0c\x12\x10\n\x08revision\x18\x03 \x01(\x04\x32\xba\x01\n\x05\x41udit\x12S\n\nGetReceipt\x12!.countersign.v1.GetReceiptRequest\x1a\".countersign.v1.GetReceiptResponse\x12\\\n\rGetCheckpoint\x12$.countersign.v1.GetCheckpointRequest\x1a%.countersign.v1.GetCheckpointResponseP\x00\x62\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'countersign.v1.audit_pb2', globals())
@@ -27,13 +27,13 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _GETRECEIPTRESPONSE._serialized_start=223
   _GETRECEIPTRESPONSE._serialized_end=325
   _GETCHECKPOINTREQUEST._serialized_start=327
-  _GETCHECKPOINTREQUEST._serialized_end=448
-  _READERFINDING._serialized_start=451
-  _READERFINDING._serialized_end=681
-  _DISKUSAGE._serialized_start=683
-  _DISKUSAGE._serialized_end=776
-  _GETCHECKPOINTRESPONSE._serialized_start=778
-  _GETCHECKPOINTRESPONSE._serialized_end=860
-  _AUDIT._serialized_start=863
-  _AUDIT._serialized_end=1049
+  _GETCHECKPOINTREQUEST._serialized_end=432
+  _READERFINDING._serialized_start=435
+  _READERFINDING._serialized_end=656
+  _DISKUSAGE._serialized_start=658
+  _DISKUSAGE._serialized_end=751
+  _GETCHECKPOINTRESPONSE._serialized_start=753
+  _GETCHECKPOINTRESPONSE._serialized_end=835
+  _AUDIT._serialized_start=838
+  _AUDIT._serialized_end=1024
 # @@protoc_insertion_point(module_scope)
