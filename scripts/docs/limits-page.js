@@ -4,11 +4,13 @@
  */
 import ts from 'typescript'
 
+const quotas = 'Quotas of a cluster'
+
 /** The title and the introduction of each section, in the order of the page. */
 const sections = {
   'Signed messages and documents':
     'Every node checks these for every entry. In a genesis file, the code is `GENESIS_INVALID`.',
-  'Quotas of a cluster':
+  [quotas]:
     'These are the defaults that `countersign init` writes into `limits` of the genesis file.',
   JSON: 'Numbers above 2^53-1 also get `VALUE_NOT_CANONICAL`. Write them as strings.',
   'Keys and signatures': 'See [the formats](docs/reference/signing.md#signatures-and-keys).',
@@ -67,7 +69,7 @@ export function limitsPage(sources) {
     const rows = limits.filter(({ anchor }) => anchor === toAnchor(title))
     if (rows.length === 0)
       throw new Error(`The section "${title}" of docs/reference/limits.md has no limit.`)
-    return [`## ${title}`, '', ...formatSection(intro, rows), '']
+    return [`## ${title}`, '', intro, '', ...formatTable(rows, title === quotas), '']
   })
   return [
     '<!-- Made from the comments of the limits in src/ by `npm run generate`. Do not edit. -->',
@@ -76,8 +78,6 @@ export function limitsPage(sources) {
     '',
     'These are the limits that you can meet. They are fixed, except the [quotas](#quotas-of-a-cluster). A node has more limits that',
     'you can [configure](docs/reference/configuration.md). [Errors](docs/reference/errors.md) explains the codes.',
-    '',
-    'The last column names the constant in the source code. For a quota, that name is also its key in the genesis file.',
     '',
     ...parts.flat(),
   ].join('\n')
@@ -170,14 +170,17 @@ function toAnchor(title) {
   return title.toLowerCase().replaceAll(',', '').replaceAll(' ', '-')
 }
 
-function formatSection(intro, limits) {
-  const rows = limits.map(({ name, value, what, outcome }) =>
-    [what, valueText(name, value), outcome, `\`${name}\``].map((cell) =>
-      cell.replaceAll('|', '\\|'),
-    ),
-  )
-  const head = ['| limit | value | when it is exceeded | name |', '|---|---|---|---|']
-  return [intro, '', ...head, ...rows.map((cells) => `| ${cells.join(' | ')} |`)]
+/** Users write the name of a quota as its key. The name of any other limit is only that of a constant. */
+function formatTable(limits, hasKeys) {
+  const head = ['limit', 'value', 'when it is exceeded', ...(hasKeys ? ['key'] : [])]
+  const rows = limits.map(({ name, value, what, outcome }) => [
+    what,
+    valueText(name, value),
+    outcome,
+    ...(hasKeys ? [`\`${name}\``] : []),
+  ])
+  const formatRow = (cells) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
+  return [formatRow(head), `|${'---|'.repeat(head.length)}`, ...rows.map(formatRow)]
 }
 
 function valueText(name, value) {

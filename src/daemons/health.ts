@@ -5,9 +5,9 @@ import { steadyNow } from '../base/steady-time.js'
 import type { DatedProblem } from '../client/replica/index.js'
 import { runCommand, type TakeOutput, type TimedCommand } from './run-command.js'
 
-/** Time for one health check. Exceeded: the check has failed. See docs/reference/limits.md#exec. */
+/** Time for one health check. Exceeded: the check has failed. See docs/reference/limits.md#exec. Unlisted. */
 export const checkMsMax = 5_000
-/** Time for which the health checks of a started program may fail. Exceeded: the replica is `failing`. */
+/** Time for which the health checks of a started program may fail. Exceeded: the replica is `failing`. Unlisted. */
 const failingMsMax = 2_000
 /** Default time for the first program to become healthy. Exceeded: the replica is `failing`. */
 const firstStartMs = 300_000

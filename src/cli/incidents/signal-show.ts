@@ -13,20 +13,22 @@ import { answersJson, askNodes, comparedLines, plotText, valueText } from './sig
 const columns = 40
 
 export function define(command: Command, open: OpenSession): void {
-  command.argument('<name>').action(async (name: string) => {
-    const session = open()
-    const { output } = session
-    const answers = await askNodes(session, { name, samples: columns })
-    output.result({ name, nodes: answersJson(answers) }, () =>
-      linesOf(
-        answers.flatMap(({ answer }) => answer ?? []),
-        output.style,
-      ),
-    )
-    for (const { address, error } of answers) {
-      if (error !== undefined) output.warn(`${escapeLine(address)}: ${escapeLine(error.message)}`)
-    }
-  })
+  command
+    .argument('<name>', 'the metric, as `signal list` names it')
+    .action(async (name: string) => {
+      const session = open()
+      const { output } = session
+      const answers = await askNodes(session, { name, samples: columns })
+      output.result({ name, nodes: answersJson(answers) }, () =>
+        linesOf(
+          answers.flatMap(({ answer }) => answer ?? []),
+          output.style,
+        ),
+      )
+      for (const { address, error } of answers) {
+        if (error !== undefined) output.warn(`${escapeLine(address)}: ${escapeLine(error.message)}`)
+      }
+    })
 }
 
 function linesOf(responses: readonly ListSignalsResponse[], style: Style): string[] {

@@ -23,7 +23,7 @@ import { writePaths } from './get-all.js'
 import { failIfUnreadable, findUnreadable } from './unreadable.js'
 import { noteExport } from './note-export.js'
 
-/** Reads of a prefix until two in a row are equal. Exceeded: `BUSY`. See docs/reference/limits.md#printing-a-file. */
+/** Reads of a prefix until two in a row are equal. Exceeded: `BUSY`. See docs/reference/limits.md#printing-a-file. Unlisted. */
 const readsMax = 6
 
 export interface FileOptions extends ReaderOptions {

@@ -3,7 +3,7 @@
 /** Characters in the cache file. Exceeded: `CACHE_FAILED`; the old file stays. */
 export const cacheCharactersMax = 64 * 1024 * 1024
 
-/** Default time to wait for the cluster's first answer. Exceeded: the service starts from its cache. */
+/** Default time to wait for the cluster's first answer. Exceeded: the service starts from its cache. Unlisted. */
 export const usualStartMs = 5_000
 /** Time for one call of `validate`. Exceeded: the values are refused. */
 export const validateMsMax = 10_000

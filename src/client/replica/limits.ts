@@ -7,17 +7,17 @@ export const heartbeatMsMin = 1_000
 export const heldChangesMax = 200
 /** Time for which a check refuses all that a replica tries. Exceeded: the same. */
 export const searchMsMax = 30_000
-/** Failed reloads in one attempt to find the change that causes them. Exceeded: the agent keeps its files, and tries again later. */
+/** Failed reloads in one attempt to find the change that causes them. Exceeded: the agent keeps its files, and tries again later. Unlisted. */
 export const refusalsMax = 8
 /** Missed writes of a path among which a replica looks for the rollback of its value. Exceeded: it sees only the last. */
 export const missedWritesMax = 16
-/** Time for which a program must be healthy with new values. Exceeded: the replica forgets the values from before. */
+/** Time for which a program must be healthy with new values. Exceeded: the replica forgets the values from before. Unlisted. */
 export const probationMs = 60_000
-/** Time for which it keeps those if no program runs that long. Exceeded: the same. */
+/** Time for which it keeps those if no program runs that long. Exceeded: the same. Unlisted. */
 export const formerKeptMs = 24 * 60 * 60 * 1000
-/** Time for which no node answers a replica's first request to restart. Exceeded: it goes on without one. */
+/** Time for which no node answers a replica's first request to restart. Exceeded: it goes on without one. Unlisted. */
 export const turnUnansweredMsMax = 10_000
-/** Time for which a replica fails. Exceeded: it offers to try earlier values. */
+/** Time for which a replica fails. Exceeded: it offers to try earlier values. Unlisted. */
 export const failingMsMin = 15_000
 /** Time for which it tries them. Exceeded: it goes back to the approved values. */
 export const attemptMsMax = 30 * 60 * 1000

@@ -11,7 +11,7 @@ export const limits = {
   genesisBytesMax: 1024 * 1024,
   /** Operations in one revision. */
   opsMax: 256,
-  /** Operations in a large revision, which needs feature level 15 and writes nothing under `/sys/`. */
+  /** Operations in a large revision, which writes nothing under `/sys/`. */
   largeOpsMax: 2500,
   /** The signed body of a large revision. Exceeded: `TOO_LARGE`. */
   largeBodyBytesMax: 768 * 1024,
@@ -185,7 +185,7 @@ export const limits = {
   temporaryChoicesMax: 64,
   /** Globs in `reads` or in `oneWay` of a service. */
   serviceGlobsMax: 64,
-  /** `oneWay` globs of all services, from feature level 5 on. Exceeded: `TOO_LARGE`. */
+  /** `oneWay` globs of all services. Exceeded: `TOO_LARGE`. */
   // Each activation tests up to 256 paths against them.
   oneWayGlobsInClusterMax: 1000,
   /** `calls` of a service. */

@@ -16,7 +16,7 @@ import { asksToEnd, findIgnoredSignals } from './signals.js'
 import { Supervisor, type SupervisorOptions } from './supervisor.js'
 import { refuseOutdatedPrefixes } from './moved-values.js'
 
-/** Default time for a program and its children to end. Exceeded: they are killed. See docs/reference/limits.md#exec. */
+/** Default time for a program and its children to end. Exceeded: they are killed. See docs/reference/limits.md#exec. Unlisted. */
 export const usualStopMs = 10_000
 
 export interface RunOptions

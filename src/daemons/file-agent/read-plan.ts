@@ -28,7 +28,7 @@ import { wholeFile, type WholeFile } from './whole-file.js'
 import { notAList, programIn, resolvePath, wordsOf } from './plan-fields.js'
 import { readTrial, type TrialPlan } from './read-trial.js'
 
-/** Default of `release.wait`. Exceeded: the replica is `failing`. See docs/reference/limits.md#applying-releases. */
+/** Default of `release.wait`. Exceeded: the replica is `failing`. See docs/reference/limits.md#applying-releases. Unlisted. */
 const usualRolloutWaitMs = 600_000
 
 export interface Plan {

@@ -21,7 +21,7 @@ export interface FollowOptions {
   readonly signal: AbortSignal
 }
 
-/** Trials in a row that break off on one replica. Exceeded: another replica takes over. See docs/reference/limits.md#trials. */
+/** Trials in a row that break off on one replica. Exceeded: another replica takes over. See docs/reference/limits.md#trials. Unlisted. */
 const troublesMax = 1
 
 export const trialPace: Pace = { parallel: 1, retryMs: 2000, isRationed: true }

@@ -9,9 +9,9 @@ import type { TimedCommand } from '../run-command.js'
 import type { HostView } from '../sandbox/index.js'
 import type { TriedPort } from './tried-port.js'
 
-/** Default time for a tried program to become healthy. Exceeded: the trial fails. See docs/reference/limits.md#trials. */
+/** Default time for a tried program to become healthy. Exceeded: the trial fails. See docs/reference/limits.md#trials. Unlisted. */
 export const trialStartMs = 30_000
-/** Default memory of all processes of a trial. Exceeded: the trial cannot tell. */
+/** Default memory of all processes of a trial. Exceeded: the trial cannot tell. Unlisted. */
 export const trialMemoryBytes = 2 * 1024 * 1024 * 1024
 
 export interface TriedProgram {

@@ -15,7 +15,7 @@ export const deploymentLimits = {
    * body.
    */
   releaseImagesMax: 80,
-  /** A target's latest releases and changes that the gate searches. Exceeded: an older one counts as new. */
+  /** A target's latest releases and changes that the gate searches. Exceeded: an older one counts as new. Unlisted. */
   releasesSearchedMax: 50,
   /** Changes in an infrastructure plan. */
   planLinesMax: 5000,

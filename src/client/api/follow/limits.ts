@@ -1,6 +1,6 @@
 /** The times by which readers follow a cluster. See docs/reference/limits.md#library. */
 
-/** Time without a message from a node or edge. They send one every 3 s. Exceeded: the reader is stale. */
+/** Time without a message from a node or edge. They send one every 3 s. Exceeded: the reader is stale. Unlisted. */
 export const unconfirmedMsMax = 10_000
 /** Time for which a reader follows one node. That node may withhold changes. Exceeded: it moves to the next. Unlisted. */
 export const stayMsMax = 300_000

@@ -24,7 +24,7 @@ export interface PendingEnd {
   readonly returns: readonly { readonly path: Path; readonly revision: Revision }[]
 }
 
-/** Pending ends after each of which a change is tried. Exceeded: the later ones are tried together. See docs/reference/limits.md#trials. */
+/** Pending ends after each of which a change is tried. Exceeded: the later ones are tried together. See docs/reference/limits.md#trials. Unlisted. */
 export const pendingEndsMax = 6
 
 /** Most emergencies are ratified, so a lapse is sorted after all that is certain. */

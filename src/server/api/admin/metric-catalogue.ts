@@ -214,7 +214,7 @@ export const metricCatalogue = {
     ({ log }) => seconds(log.oldestAgeMs),
   ),
   countersign_audit_size: gauge(
-    'Leaves in the audit log, up to the applied index. Absent at feature levels without an audit log.',
+    'Leaves in the audit log, up to the applied index.',
     ({ audit }) => audit?.size,
   ),
   countersign_audit_flushed: gauge(
@@ -567,38 +567,29 @@ export const metricCatalogue = {
     'Calls refused by the rate limit per person. `kind` is messages or reads.',
     by(['kind'], ({ limited }) => callKinds.map((kind) => [limited?.[kind] ?? 0, kind])),
   ),
-  countersign_applied_entries_total: counter('Entries applied since the process started.', {
+  countersign_applied_entries_total: counter('Entries applied.', {
     labels: [],
     count: () => [[1]],
   }),
-  countersign_revisions_proposed_total: counter(
-    'Revisions proposed since the process started.',
-    events('proposed'),
-  ),
+  countersign_revisions_proposed_total: counter('Revisions proposed.', events('proposed')),
   countersign_decisions_total: counter(
-    'Decisions since the process started.',
+    'Decisions on changes.',
     events('decided', { decision: ({ decision }) => decision }),
   ),
   countersign_check_results_total: counter(
-    'Results of checks and trials since the process started. Only a trial can be `inconclusive`.',
+    'Results of checks and trials. Only a trial can be `inconclusive`.',
     events('checked', { outcome: ({ outcome }) => outcome }),
   ),
-  countersign_activations_total: counter(
-    'Changes activated since the process started.',
-    events('activated'),
-  ),
-  countersign_standing_uses_total: counter(
-    'Changes activated under a standing approval since the process started.',
-    {
-      labels: [],
-      count: (applied) =>
-        applied
-          .filter((event) => event.kind === 'activated' && event.activation.standing !== undefined)
-          .map(() => [1]),
-    },
-  ),
+  countersign_activations_total: counter('Changes activated.', events('activated')),
+  countersign_standing_uses_total: counter('Changes activated under a standing approval.', {
+    labels: [],
+    count: (applied) =>
+      applied
+        .filter((event) => event.kind === 'activated' && event.activation.standing !== undefined)
+        .map(() => [1]),
+  }),
   countersign_temporary_ends_total: counter(
-    'Temporary changes that ended since the process started. `outcome` is kept if an earlier value could not return, or else ok.',
+    'Temporary changes that ended. `outcome` is kept if an earlier value could not return, or else ok.',
     events('ended', { outcome: ({ kept }) => (kept === undefined ? 'ok' : 'kept') }),
   ),
   countersign_stages_begun_total: counter(
@@ -606,7 +597,7 @@ export const metricCatalogue = {
     events('staged'),
   ),
   countersign_changes_entered_total: counter(
-    'Changes that entered a state since the process started.',
+    'Changes that entered a state.',
     events('stateChanged', { state: ({ to, code }) => (code === 'ENDED' ? code : to) }),
   ),
 }

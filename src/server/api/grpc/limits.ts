@@ -8,7 +8,7 @@ export const defaultLimits = {
   tunnelsMax: 512,
   /** Time until the first call on a connection. Exceeded: the connection is closed. */
   firstCallMs: 10_000,
-  /** Incomplete requests. Exceeded: the oldest such connection is closed. */
+  /** Incomplete requests. Exceeded: the oldest such connection is closed. Unlisted. */
   unfinishedRequestsMax: 64,
   /** Time to receive a request. Exceeded: the connection is closed. Unlisted. */
   requestTimeoutMs: 10_000,

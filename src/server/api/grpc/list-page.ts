@@ -7,7 +7,7 @@ import { configMethods } from '../../../wire/index.js'
 import { entriesPage, Prepared } from '../reading/index.js'
 import { joined } from './handlers.js'
 
-/** Prepared lists of values, in a node or an edge. Exceeded: the least used are dropped. See docs/reference/limits.md#large-answers. */
+/** Prepared lists of values, in a node or an edge. Exceeded: the least used are dropped. See docs/reference/limits.md#large-answers. Unlisted. */
 const preparedPagesBytesMax = 16 * 1024 * 1024
 
 /** Each page costs a round trip. The time keeps a slow node's answer well within the caller's deadline. */

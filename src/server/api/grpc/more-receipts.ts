@@ -53,7 +53,7 @@ interface PackedSet {
   readonly isFinal: boolean
 }
 
-/** Prepared sets of receipts, in a node or an edge. Exceeded: the least used are dropped. See docs/reference/limits.md#large-answers. */
+/** Prepared sets of receipts, in a node or an edge. Exceeded: the least used are dropped. See docs/reference/limits.md#large-answers. Unlisted. */
 const preparedSetsBytesMax = 32 * 1024 * 1024
 
 const sets = new Prepared<PackedSet>(preparedSetsBytesMax)

@@ -3,7 +3,7 @@
 export const nodeConfigLimits = {
   /** Streams and waiting requests of a node. Some connections are left for probes and scrapers. Exceeded: `BUSY`. */
   readersMax: 192,
-  /** Time without a read of a stream. Exceeded: the connection is closed. */
+  /** Time without a read of a stream. Exceeded: the connection is closed. Unlisted. */
   stuckAfterMs: 30_000,
 
   // Users do not meet the rest.
@@ -17,7 +17,7 @@ export const nodeConfigLimits = {
 
 export type ConfigHttpLimits = Readonly<typeof nodeConfigLimits>
 
-/** `wait`. Proxies close connections that are silent for longer. Exceeded: `INPUT_INVALID`. */
+/** `wait`. Proxies close connections that are silent for longer. Exceeded: `INPUT_INVALID`. Unlisted. */
 export const longestWaitMs = 60_000
 /** Entries of a list. Exceeded: `INPUT_INVALID`; continue at `next`. */
 export const entriesListedMax = 1000

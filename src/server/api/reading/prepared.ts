@@ -1,6 +1,6 @@
 /** Keeps answers for the next caller. Each is found by its version (node/ports/reading.ts), so none is ever out of date. */
 
-/** Time for which a prepared answer is kept. Exceeded: it is made again. See docs/reference/limits.md#large-answers. */
+/** Time for which a prepared answer is kept. Exceeded: it is made again. See docs/reference/limits.md#large-answers. Unlisted. */
 export const preparedMsMax = 30_000
 
 /** The bookkeeping of one answer is counted too, because anybody can ask for empty lists. */

@@ -16,11 +16,11 @@ const largeAnswersPerHostMax = 24
 const largeAnswersPerConnectionMax = 2
 /** Time to take a large answer while others wait. Exceeded: the connection is closed. */
 const largeAnswerStallMs = 10_000
-/** Questions about replicas (`Config.Adoption`) that a node works on at one time. Exceeded: the next one waits. */
+/** Questions about replicas (`Config.Adoption`) that a node works on at one time. Exceeded: the next one waits. Unlisted. */
 export const heavyReadsMax = 16
-/** Such questions at one time, for one host. Exceeded: the next one waits. */
+/** Such questions at one time, for one host. Exceeded: the next one waits. Unlisted. */
 const heavyReadsPerHostMax = 8
-/** Such questions at one time, for one connection. Exceeded: the next one waits. */
+/** Such questions at one time, for one connection. Exceeded: the next one waits. Unlisted. */
 const heavyReadsPerConnectionMax = 4
 
 export type { Caller }

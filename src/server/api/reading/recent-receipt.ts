@@ -5,7 +5,7 @@
 import type { ConfigPort, ReceiptOptions } from '../../node/ports/index.js'
 import { Prepared } from './prepared.js'
 
-/** Prepared receipts, in a node or an edge. Exceeded: the least used are dropped. See docs/reference/limits.md#large-answers. */
+/** Prepared receipts, in a node or an edge. Exceeded: the least used are dropped. See docs/reference/limits.md#large-answers. Unlisted. */
 const preparedReceiptsBytesMax = 16 * 1024 * 1024
 
 const receipts = new Prepared<Uint8Array>(preparedReceiptsBytesMax)

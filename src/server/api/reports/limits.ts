@@ -22,7 +22,7 @@ export const adoptionsMax = 100
 export const behindMsMax = 60_000
 /** Time for which replicas of a recent change fail or are silent. Exceeded: `status` names the change. */
 export const unwellMsMax = 5000
-/** Time after a change's last stage or rollback, or its bake time if that is longer. Exceeded: new trouble is not listed under it. */
+/** Time after a change's last stage or rollback, or its bake time if that is longer. Exceeded: new trouble is not listed under it. Unlisted. */
 export const recentChangeMsMax = 60 * 60 * 1000
 /** Incidents that `status` names. Exceeded: older ones are left out, first those with only silent replicas. */
 export const ongoingIncidentsMax = 20

@@ -1,10 +1,10 @@
 /** Limits of the leases under which units try changes. See docs/reference/limits.md#trials. */
 
-/** Silence of the replica that tries the changes of its service. Exceeded: another replica takes over. */
+/** Silence of the replica that tries the changes of its service. Exceeded: another replica takes over. Unlisted. */
 export const leaseMs = 10_000
-/** Time after that replica's connection has closed. Exceeded: another replica takes over. */
+/** Time after that replica's connection has closed. Exceeded: another replica takes over. Unlisted. */
 export const hangUpMs = 2000
-/** Time for which a program has no replica. Exceeded: a required trial no longer waits for it. */
+/** Time for which a program has no replica. Exceeded: a required trial no longer waits for it. Unlisted. */
 export const awayMs = 60_000
 
 // Users do not meet the rest.

@@ -2,9 +2,9 @@
 
 /** Metrics. With eight sources each, full buffers take 24 MB. Exceeded: the last by name are not collected. */
 export const signalsMax = 256
-/** Samples kept per source. That is one hour at an interval of five seconds. Exceeded: the oldest are dropped. */
+/** Samples kept per source. That is one hour at an interval of five seconds. Exceeded: the oldest are dropped. Unlisted. */
 export const samplesKeptMax = 720
-/** Intervals without a sample. Exceeded: the source counts as missing. */
+/** Intervals without a sample. Exceeded: the source counts as missing. Unlisted. */
 export const missingIntervals = 3
 /** How far a sample can be ahead of the node’s clock. Exceeded: it is refused. */
 export const sampleAheadMsMax = 10_000

@@ -17,7 +17,7 @@ import { withSmallLayouts } from './small-layouts.js'
 import { splitLayout, type SplitLayout } from './split-layout.js'
 import { fitsChange } from './whole-layout.js'
 
-/** Layouts that one import adds for the new settings of a file. Exceeded: it writes the file's layout instead. See docs/reference/limits.md#printing-a-file. */
+/** Layouts that one import adds for the new settings of a file. Exceeded: it writes the file's layout instead. See docs/reference/limits.md#printing-a-file. Unlisted. */
 const smallLayoutsMax = 100
 
 interface Choosing {

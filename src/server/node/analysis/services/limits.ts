@@ -1,6 +1,6 @@
 /** Limits of the review of what services will get. See docs/reference/limits.md#review-of-services. */
 
-/** Time for which a node remembers how a service read, after its last report. Exceeded: that is unknown again. */
+/** Time for which a node remembers how a service read, after its last report. Exceeded: that is unknown again. Unlisted. */
 export const readModeKeptMs = 24 * 60 * 60 * 1000
 /** Different ways of reading that one signer reports for one service. Exceeded: further ones are not checked. */
 export const readModesPerServiceMax = 32
