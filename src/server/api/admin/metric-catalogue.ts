@@ -214,7 +214,7 @@ export const metricCatalogue = {
     ({ log }) => seconds(log.oldestAgeMs),
   ),
   countersign_audit_size: gauge(
-    'Leaves in the audit log, up to the applied index.',
+    'Leaves in the audit log, up to the applied index. Absent without an audit log.',
     ({ audit }) => audit?.size,
   ),
   countersign_audit_flushed: gauge(
