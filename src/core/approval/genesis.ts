@@ -10,7 +10,7 @@ import { asJson, compareCodeUnits, type Json } from '../signing/json.js'
 import { decodePublicKey } from '../signing/verify.js'
 import { loginReaders } from './documents/login-readers.js'
 import { privacy } from './documents/readers.js'
-import { featureLevelMax, featureLevelPath, features, hasFeature } from './bodies/features.js'
+import { featureLevelMax, featureLevelPath, features, predates } from './bodies/features.js'
 import { group } from './documents/group.js'
 import { checkUses, key } from './documents/key.js'
 import { levelOneNode, node, nodeKeyFields } from './documents/node.js'
@@ -140,51 +140,62 @@ function checkLevel(genesis: Genesis): Refusal | null {
       level: featureLevelMax,
     })
   }
-  if (!hasFeature(genesis, 'authenticators') && usesAuthenticators(genesis)) {
+  return checkNoLaterFields(genesis) ?? checkSchemas(genesis)
+}
+
+/** The genesis of an old level cannot use what a later one has brought. */
+function checkNoLaterFields(genesis: Genesis): Refusal | null {
+  if (predates(genesis, 'authenticators') && usesAuthenticators(genesis)) {
     const message = `genesis: passkeys, security keys and rules with \`keys\` need feature level ${features.authenticators}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
-  if (!hasFeature(genesis, 'safeguards') && genesis.people.some((one) => one.accounts)) {
+  if (predates(genesis, 'safeguards') && genesis.people.some((one) => one.accounts)) {
     const message = `genesis: accounts of people need feature level ${features.safeguards}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
-  if (!hasFeature(genesis, 'checks') && usesChecks(genesis)) {
+  if (predates(genesis, 'checks') && usesChecks(genesis)) {
     const message = `genesis: checks and their keys need feature level ${features.checks}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
-  if (!hasFeature(genesis, 'sealedSecrets') && usesSealedSecrets(genesis)) {
+  if (predates(genesis, 'sealedSecrets') && usesSealedSecrets(genesis)) {
     const message = `genesis: rules with \`secrets\` or \`notSecret\` need feature level ${features.sealedSecrets}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
-  if (!hasFeature(genesis, 'tickets') && usesTicketsOrChannels(genesis)) {
+  if (predates(genesis, 'tickets') && usesTicketsOrChannels(genesis)) {
     const message = `genesis: rules with \`ticket\` or \`notify\` need feature level ${features.tickets}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
-  if (!hasFeature(genesis, 'zones') && usesZones(genesis)) {
+  if (predates(genesis, 'zones') && usesZones(genesis)) {
     const message = `genesis: windows with daylight saving time need feature level ${features.zones}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
   const rules = genesis.policies.flatMap(({ document }) => document.rules)
-  if (!hasFeature(genesis, 'provenPromotions') && rules.some(({ promote }) => promote?.except)) {
+  if (predates(genesis, 'provenPromotions') && rules.some(({ promote }) => promote?.except)) {
     const message = `genesis: rules with \`promote.except\` need feature level ${features.provenPromotions}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
-  if (!hasFeature(genesis, 'standingApprovals') && genesis.floor.lowRiskPipelines) {
+  if (predates(genesis, 'standingApprovals') && genesis.floor.lowRiskPipelines) {
     const message = `genesis: \`floor.lowRiskPipelines\` needs feature level ${features.standingApprovals}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
-  if (!hasFeature(genesis, 'privateClusters') && genesis.readers) {
+  if (predates(genesis, 'privateClusters') && genesis.readers) {
     const message = `genesis: a private cluster needs feature level ${features.privateClusters}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
+  return null
+}
+
+function checkSchemas(genesis: Genesis): Refusal | null {
   for (const [i, { document }] of genesis.schemas.entries()) {
     const at = `genesis: schemas[${i}].document.schema`
     const [fault] = findSchemaFaults(document.schema, at, genesis.featureLevel)
     if (fault !== undefined) return refusal('GENESIS_INVALID', fault.message, { field: 'schemas' })
   }
-  if (genesis.schemas.length === 0 || hasFeature(genesis, 'schemas')) return null
-  const message = `genesis: schemas need feature level ${features.schemas}`
-  return refusal('GENESIS_INVALID', message, { field: 'schemas' })
+  if (predates(genesis, 'schemas') && genesis.schemas.length > 0) {
+    const message = `genesis: schemas need feature level ${features.schemas}`
+    return refusal('GENESIS_INVALID', message, { field: 'schemas' })
+  }
+  return null
 }
 
 function usesAuthenticators({ keys, policies }: Genesis): boolean {
@@ -250,7 +261,7 @@ function checkKeys(genesis: Genesis): string | null {
 function checkNodes({ nodes, featureLevel }: Genesis): string | null {
   const voters = nodes.filter((one) => one.role === 'voter')
   if (voters.length === 0) return 'no node is a voter'
-  if (!hasFeature(featureLevel, 'nodeChanges')) return null
+  if (predates(featureLevel, 'nodeChanges')) return null
   if (voters.length > limits.votersMax) {
     return `${voters.length} nodes are voters, and the limit is ${limits.votersMax}`
   }

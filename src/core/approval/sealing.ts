@@ -8,7 +8,7 @@ import { approvalText } from '../../base/refusals/approval-texts.js'
 import { fromBase64 } from '../signing/base64.js'
 import { sha256 } from '../signing/hash.js'
 import { compareCodeUnits } from '../signing/json.js'
-import { features } from './bodies/features.js'
+import { featureLevelMax, features, predates } from './bodies/features.js'
 import { invalid, isId, type Check } from './forms/shape.js'
 import type { Service } from './documents/types.js'
 import { limits } from './limits.js'
@@ -26,12 +26,13 @@ export function checkSealed(
   path: Path,
   sealed: Sealed,
   serviceOf: (name: Id) => Service | undefined,
-  mayListInHeader = true,
+  level: number = featureLevelMax,
 ): Refusal | null {
   const { ciphertext, keyReference } = sealed
   if (!isForServices(keyReference)) return null
   const listed = listedInHeader(sealed)
-  const services = (mayListInHeader ? listed : null) ?? parseServices(keyReference)
+  const predatesLists = predates(level, 'manyRecipients')
+  const services = (predatesLists ? null : listed) ?? parseServices(keyReference)
   if (services === null) {
     const form = 'age:<service>/<beginning of recipient>'
     const message = `The sealed value for ${path} does not fit: its reference is not of the form ${form}.`
@@ -41,7 +42,7 @@ export function checkSealed(
     const now = serviceOf(service)?.recipient
     if (now !== undefined && recipientMark(now) === mark) continue
     const message =
-      listed !== null && !mayListInHeader
+      predatesLists && listed !== null
         ? `A secret for ${listed.length} services needs feature level ${features.manyRecipients}.`
         : now === undefined
           ? `The value for ${path} is sealed for ${service}, which has no recipient.`

@@ -2,7 +2,7 @@
  * Activates a change and applies the consequences at the same index: overlapping changes become STALE, all open changes
  * are evaluated again after a policy or identity change, and dependent changes are activated in turn.
  */
-import { featureLevelPath, hasFeature, requireKnownLevel } from '../approval/bodies/features.js'
+import { featureLevelPath, predates, requireKnownLevel } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'
 import { nodeKeyFields } from '../approval/documents/node.js'
 import { kindWritten } from '../approval/documents/registry.js'
@@ -88,7 +88,7 @@ export function findAboutToEnd(context: ApplyContext): ReadonlySet<Hex16> {
   if (state.stageIndex.rollingOut.size === 0) return found
   for (const change of inApprovalOrder(context, [...state.changeIndex.approved])) {
     const body = reader.body(change)
-    const target = hasFeature(state.governance, 'rollbacksBeforeStages') ? body.target : undefined
+    const target = predates(state.governance, 'rollbacksBeforeStages') ? undefined : body.target
     if (target && firstOwnObstacle(context, change) === null) found.add(target.changeId)
     const replaced = findReplaced(state, body)
     if (replaced === undefined || firstOwnObstacle(context, change) !== null) continue
@@ -311,9 +311,9 @@ export function storeRules(
 function recheckOpenChanges(context: ApplyContext, written: WriteScope): void {
   const { state, reader } = context
   const overlapping = state.changeIndex.openOn(written.paths)
-  // From this level on, an open change may reach more rules than before.
+  // At a higher level, an open change may reach more rules than before.
   const isRaised =
-    written.paths.includes(featureLevelPath) && hasFeature(state.governance, 'effects')
+    written.paths.includes(featureLevelPath) && !predates(state.governance, 'effects')
   const again =
     isRaised || changesGovernance(kindWritten(written)) ? state.changeIndex.open : overlapping
   // Load all rows first. A disk read interrupts the entry, and its retry would repeat the costly checks.
@@ -339,8 +339,8 @@ function recheckOpenChanges(context: ApplyContext, written: WriteScope): void {
 
 /** A temporary deletion that is extended or uncovered is written again, which moves no revision. */
 function checkNotDeletedAgain(state: State, open: ProposeBody): Refusal | null {
-  if (!hasFeature(state.governance, 'temporaryChanges') || findReplaced(state, open) !== undefined)
-    return null
+  if (predates(state.governance, 'temporaryChanges')) return null
+  if (findReplaced(state, open) !== undefined) return null
   return refusal('STALE_BASE', 'A temporary deletion of one of its paths was written again.', {
     paths: [],
   })
@@ -388,9 +388,9 @@ export function applyGovernanceOps(context: ApplyContext, ops: readonly Op[]): v
   }
 }
 
-/** Records every current node id as used. Feature level 1 keeps no such rows. */
+/** Records every current node id as used. */
 export function admitNodes(state: State): void {
-  if (!hasFeature(state.governance, 'nodeChanges')) return
+  if (predates(state.governance, 'nodeChanges')) return
   for (const node of state.governance.nodes()) {
     if (state.nodes.has(node.id)) continue
     const entry = state.entries.get(`${nodesPrefix}${node.id}`)

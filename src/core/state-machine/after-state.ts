@@ -2,7 +2,7 @@
  * Checks 14 and 15 (docs/reference/approval-model.md): the documents under /sys/, whether they may replace the current
  * ones, and the state that would result. They run when a change is proposed and again before it is activated.
  */
-import { clockPath, hasFeature } from '../approval/bodies/features.js'
+import { clockPath, predates } from '../approval/bodies/features.js'
 import { checkIsolated } from '../approval/documents/autopilot.js'
 import { checkMembership } from '../approval/documents/membership.js'
 import {
@@ -83,8 +83,9 @@ export function checkAfterState(
   const tooFew = hasList ? null : checkIsolated(isolated, after)
   if (tooFew !== null) return tooFew
   const raised = documents.find((document) => document.kind === 'featureLevel')
+  if (raised === undefined) return null
+  if (predates(raised.value, 'nodeChanges')) return null
   // A higher level may demand more of the policies, and they must comply before it takes effect.
-  if (raised === undefined || !hasFeature(raised.value, 'nodeChanges')) return null
   return checkRulesSatisfiable(after, minimum, 'policy', raised.value)
 }
 
@@ -96,7 +97,7 @@ export function checkDeletions(
   { state }: Pick<ReadContext, 'state'>,
   body: ProposeBody,
 ): Refusal | null {
-  if (!hasFeature(state.governance, 'strictDeletes')) return null
+  if (predates(state.governance, 'strictDeletes')) return null
   const missing = body.ops
     .filter(({ action }, at) => action === 'delete' && body.base[at]?.modRevision === 0)
     .filter((op) => !isRepeatedDeletion(state, body, op))
@@ -119,8 +120,9 @@ export function weakens(
 ): boolean {
   const { governance } = state
   const written = kindWritten({ kind, paths: ops.map(({ path }) => path) })
-  const isMonitoringGuarded = hasFeature(governance, 'guardedMonitoring')
-  if (!changesGovernance(written) && !(isMonitoringGuarded && written === 'node')) return false
+  if (!changesGovernance(written) && written !== 'node') return false
+  const predatesWatch = predates(governance, 'guardedMonitoring')
+  if (predatesWatch && !changesGovernance(written)) return false
   const decoded = decodeDocuments(ops, governance.featureLevel)
   if (decoded.kind === 'refused') return true
   const isLooser = documentsWeaken({
@@ -130,9 +132,10 @@ export function weakens(
     defaults: constants.genesis.defaults,
     readers: governance.readers,
     standing: new Map([...governance.standing].filter(([, { until }]) => until > state.logTime)),
-    ...(isMonitoringGuarded && { watch: governance }),
+    ...(predatesWatch ? {} : { watch: governance }),
   })
-  return isLooser || (hasFeature(governance, 'accessEffects') && widenedBy(state, ops).length > 0)
+  if (predates(governance, 'accessEffects')) return isLooser
+  return isLooser || widenedBy(state, ops).length > 0
 }
 
 /** The level can only rise, because every entry is evaluated at the level of its index for ever. */
@@ -202,12 +205,12 @@ export function oneWayAmong(
   return paths.filter(isOneWay).sort(compareCodeUnits)
 }
 
-/** Limits the cluster's one-way globs, but only from the feature level with rollbacks: older logs may have more. */
+/** Limits the cluster's one-way globs. A cluster that began before this limit may have more. */
 function checkOneWay(
   { governance }: Pick<State, 'governance'>,
   documents: readonly GovernedDocument[],
 ): Refusal | null {
-  if (!hasFeature(governance, 'rollback')) return null
+  if (predates(governance, 'rollback')) return null
   const after = new Map(governance.services)
   let isMore = false
   for (const document of documents) {
@@ -229,10 +232,11 @@ function checkOneWay(
   return refusal('TOO_LARGE', message, { globs })
 }
 
-/** Reports whether the change only takes rights away. Always false below feature level 11. */
+/** Reports whether the change only takes rights away. */
 export function isRemoval(
   { governance }: ReadContext['state'],
   { ops }: Pick<ProposeBody, 'ops'>,
 ): boolean {
-  return hasFeature(governance, 'safeguards') && removedBy(governance, ops).length > 0
+  if (predates(governance, 'safeguards')) return false
+  return removedBy(governance, ops).length > 0
 }

@@ -1,5 +1,5 @@
 import { decodeBody } from '../approval/bodies/decode-body.js'
-import { featureLevelMax, hasFeature } from '../approval/bodies/features.js'
+import { featureLevelMax, predates } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'
 import type { EffectiveRule, Genesis } from '../approval/documents/types.js'
 import { durationMs } from '../approval/forms/duration.js'
@@ -348,7 +348,8 @@ const passedBy = ({ paths, passed }: ChangeRow): (readonly [Path, readonly Path[
 
 /** Reports whether the author writes a path that they may not read. */
 export function isBlindWrite({ governance }: State, { person, ops }: ProposeBody): boolean {
-  if (governance.readers.size === 0 || !hasFeature(governance, 'rightToRead')) return false
+  if (predates(governance, 'rightToRead')) return false
+  if (governance.readers.size === 0) return false
   const restrictions = restrictionsAgainst(governance, person)
   return ops.some(({ path }) => isRestrictedBy(restrictions, path))
 }

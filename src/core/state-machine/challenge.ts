@@ -3,7 +3,7 @@
  * from feature level 11 on, a passkey's approval must name the revision's challenge: a hash that exists only once the
  * revision is in the log. A modified page thus cannot collect approvals for a change that is not visible yet.
  */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import type { Seen } from '../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
@@ -20,7 +20,7 @@ const genesisHead: Seen = { size: 0, root: sha256Hex() }
 
 /** The challenge covers the audit log so far, the log index and the log time. */
 export function newChallenge({ state, index }: ApplyContext): Seen | undefined {
-  if (!hasFeature(state.governance, 'safeguards')) return undefined
+  if (predates(state.governance, 'safeguards')) return undefined
   const text = `${toHex(computeTreeRoot(state.tree))} ${index} ${state.logTime}`
   return { size: index, root: sha256OfText(text) }
 }

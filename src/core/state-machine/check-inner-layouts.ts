@@ -2,7 +2,7 @@
  * The nearest layout applies, so an inner one hides the marks of those above it, and its deletion uncovers them. Those
  * are not part of a change's signed base, so its effect cannot count their marks. It is refused where they would matter.
  */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import { isLayoutPath, layoutPathOf } from '../approval/layout-path.js'
 import { limits } from '../approval/limits.js'
 import { isRestrictedBy, restrictionsAgainst } from '../approval/read-rights.js'
@@ -28,8 +28,9 @@ export function checkInnerLayouts(
   body: ProposeBody,
   { effect, digest }: BindingRules,
 ): Refusal | null {
+  if (predates(state.governance, 'markedSpellings')) return null
   // A proposed rollback brings back a layout that was approved before.
-  if (!hasFeature(state.governance, 'markedSpellings') || body.kind === 'rollback') return null
+  if (body.kind === 'rollback') return null
   if (!body.ops.some(({ path }) => isLayoutPath(path))) return null
   const name = `outer marks of ${body.changeId} under ${digest}`
   return inOwnSlice(state, name, body.ops, () => checkOuterMarks(state, body, effect))

@@ -2,7 +2,7 @@
  * A plain mark of a layout changes the type of whatever value its place holds. A rollback or a lapse puts a value there
  * without a review, so a new plain mark is refused wherever one could.
  */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import { isPath } from '../approval/forms/path.js'
 import { isLayoutPath, layoutPathOf } from '../approval/layout-path.js'
 import { emptyLayout, namesOfPlace, parseLayout } from '../approval/layouts/layout.js'
@@ -30,8 +30,9 @@ const advice =
 
 export function checkMarks(context: ReadContext, body: ProposeBody, parts: Parts): Refusal | null {
   const { state } = context
+  if (predates(state.governance, 'boundMarks')) return null
   // A proposed rollback brings back a layout that was approved before.
-  if (!hasFeature(state.governance, 'boundMarks') || body.kind === 'rollback') return null
+  if (body.kind === 'rollback') return null
   if (!body.ops.some(({ path }) => isLayoutPath(path))) return null
   const paths = inOwnSlice(state, 'marks', body.ops, () => findMarkedPaths(state, body, parts))
   if (paths.length > markedPathsMax) {

@@ -2,7 +2,7 @@
  * Check 14 for values (docs/reference/approval-model.md): every value passes all schemas that cover its path. So a value
  * is validated before it is written, and existing values are validated before a schema takes effect.
  */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import { asDocument } from '../approval/documents/stored.js'
 import type { SchemaDocument, Service } from '../approval/documents/types.js'
 import { isLayoutPath } from '../approval/layout-path.js'
@@ -101,9 +101,9 @@ function checkAgainstSchemas(
   work: Work,
 ): Refusal | null {
   if (content === undefined || content.kind === 'sealed') return null
-  if (isLayoutPath(path) && hasFeature(governance, 'layouts')) return null
+  if (isLayoutPath(path) && !predates(governance, 'layouts')) return null
   const entry = { path, value: content.value, isDetached: content.kind === 'detached' }
-  return validateEntry(schemas, entry, work, hasFeature(governance, 'fileSchemas'))
+  return validateEntry(schemas, entry, work, governance.featureLevel)
 }
 
 function checkSchemas(state: State, documents: readonly NamedSchema[], work: Work): Refusal | null {
@@ -155,8 +155,9 @@ export function checkSealedValues(
   parts: Parts,
   pending: readonly Service[],
 ): Refusal | null {
+  if (predates(state.governance, 'sealing')) return null
   const { kind, ops, rollback } = body
-  if (!hasFeature(state.governance, 'sealing') || kind === 'rollback') return null
+  if (kind === 'rollback') return null
   const all = [...ops, ...(rollback?.ops ?? [])]
   return checkSealedOps({ state }, all, pending) ?? checkNotDisguised(state, body, () => parts)
 }
@@ -167,7 +168,8 @@ export function checkNotDisguised(
   { kind, ops, rollback }: ProposeBody,
   partsOf: () => Parts,
 ): Refusal | null {
-  if (!hasFeature(governance, 'effects') || kind === 'rollback') return null
+  if (predates(governance, 'effects')) return null
+  if (kind === 'rollback') return null
   const all = [...ops, ...(rollback?.ops ?? [])]
   const parts = all.some((op) => 'detached' in op) ? partsOf() : noParts
   for (const op of all) {
@@ -187,14 +189,14 @@ export function checkSealedOps(
   ops: readonly Op[],
   pending: readonly Service[] = [],
 ): Refusal | null {
-  const { services } = state.governance
+  const { services, featureLevel } = state.governance
   for (const op of ops) {
     if (!('sealed' in op)) continue
     const fault = checkSealed(
       op.path,
       op.sealed,
       (name) => services.get(name) ?? pending.find((one) => one.name === name),
-      hasFeature(state.governance, 'manyRecipients'),
+      featureLevel,
     )
     if (fault !== null) return fault
   }

@@ -2,7 +2,7 @@
  * Determines which decisions count and whether they reach the quorum. People, keys, groups and rules are looked up at
  * the current index. The matching itself is in approval/rules/quorum.ts.
  */
-import { hasFeature } from '../approval/bodies/features.js'
+import { hasFeature, predates } from '../approval/bodies/features.js'
 import { later } from '../approval/forms/duration.js'
 import { isActiveHuman, isMember, membersOf } from '../approval/governed.js'
 import { limits } from '../approval/limits.js'
@@ -94,7 +94,8 @@ function isForGood(
   change: ChangeRow,
   proposed?: ProposeBody,
 ): boolean {
-  if (change.kind !== 'emergency' || !hasFeature(state.governance, 'lapseByPath')) return false
+  if (predates(state.governance, 'lapseByPath')) return false
+  if (change.kind !== 'emergency') return false
   return (
     oneWayAmong(state, change.paths).length > 0 ||
     retiresSecret(state, proposed ?? reader.body(change))
@@ -151,7 +152,7 @@ export function checkAuthor(
       return refusal('BODY_INVALID', `The field \`${field}\` is mandatory for an agent.`, { field })
     }
     // Another name cannot just be ignored, because verifiers of every version take the signed one for an author.
-    if (body.sponsor !== author.sponsor && hasFeature(governance, 'registeredSponsors')) {
+    if (body.sponsor !== author.sponsor && !predates(governance, 'registeredSponsors')) {
       const message = `The change does not name ${author.sponsor ?? ''}, who is the sponsor of ${author.id}. Propose it again with that sponsor.`
       return refusal('AUTHOR_NOT_ALLOWED', message, { person: author.id, field: 'sponsor' })
     }
@@ -177,14 +178,10 @@ function checkEmergencyReadable(
   { state }: ReadContext,
   { kind, ops }: ProposeBody,
 ): Refusal | null {
-  if (kind !== 'emergency' || !hasFeature(state.governance, 'authorities')) return null
-  if (
-    !isPartlyRestricted(
-      state.governance,
-      ops.map(({ path }) => path),
-    )
-  )
-    return null
+  if (predates(state.governance, 'authorities')) return null
+  if (kind !== 'emergency') return null
+  const paths = ops.map(({ path }) => path)
+  if (!isPartlyRestricted(state.governance, paths)) return null
   const message =
     'An emergency cannot mix paths with different readers, or write a layout above restricted ones. Split it.'
   return refusal('BODY_INVALID', message, { field: 'ops' })
@@ -299,7 +296,8 @@ export function personWithoutVeto(
   change: ChangeRow,
 ): Id | undefined {
   const { governance } = state
-  if (!hasFeature(governance, 'safeguards') || change.kind === 'config') return undefined
+  if (predates(governance, 'safeguards')) return undefined
+  if (change.kind === 'config') return undefined
   const humans = removedBy(governance, reader.body(change).ops).filter(
     (id) => governance.person(id)?.kind === 'human',
   )

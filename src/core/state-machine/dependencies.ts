@@ -2,7 +2,7 @@
  * A change depends on those that it names in `dependsOn`, and on those whose settings it asserts. Its approvers signed it
  * only on top of them. So it waits until they are there to stay, and then holds up their pre-approved rollback.
  */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import { isDeploymentPath } from '../approval/deployment-path.js'
 import { isSystemPath } from '../approval/forms/path.js'
 import { limits } from '../approval/limits.js'
@@ -48,21 +48,34 @@ export function dependencyObstacle(
   { state, reader }: ReadContext,
   change: ChangeRow,
 ): Refusal | null {
-  const { changes } = state
   const body = reader.body(change)
-  const isStrict = hasFeature(state.governance, 'dependents') && change.kind !== 'emergency'
-  const mayLapse = (row: ChangeRow | undefined): boolean =>
-    isStrict && row !== undefined && isUnderReview(row)
-  const waitsFor = (isStrict ? findDependencies(state, body) : (body.dependsOn ?? [])).filter(
-    (id) => {
-      const row = changes.get(id)
-      return row?.state !== 'ACTIVE' || isRollingOut(row) || mayLapse(row)
-    },
+  if (predates(state.governance, 'dependents')) return checkNamedDependencies(state, body)
+  if (change.kind === 'emergency') return checkNamedDependencies(state, body)
+  const mayLapse = (id: Hex16): boolean => {
+    const row = state.changes.get(id)
+    return row !== undefined && isUnderReview(row)
+  }
+  const waitsFor = findDependencies(state, body).filter(
+    (id) => isAwaited(state, id) || mayLapse(id),
   )
-  if (waitsFor.length === 0) return isStrict ? checkBuildsOnLasting(state, body) : null
+  if (waitsFor.length === 0) return checkBuildsOnLasting(state, body)
+  return notReady(state, waitsFor, waitsFor.find(mayLapse))
+}
+
+/** Looks only at `dependsOn`, and lets a dependency count that may still lapse or end. */
+function checkNamedDependencies(state: State, { dependsOn = [] }: ProposeBody): Refusal | null {
+  const waitsFor = dependsOn.filter((id) => isAwaited(state, id))
+  return waitsFor.length === 0 ? null : notReady(state, waitsFor)
+}
+
+function isAwaited({ changes }: State, id: Hex16): boolean {
+  const row = changes.get(id)
+  return row?.state !== 'ACTIVE' || isRollingOut(row)
+}
+
+function notReady({ changes }: State, waitsFor: readonly Hex16[], emergency?: Hex16): Refusal {
   const isStaged = waitsFor.some((id) => isRollingOut(changes.get(id)))
   const text = isStaged ? machineText.dependencyNotRolledOut : machineText.dependencyNotActive
-  const emergency = waitsFor.find((id) => mayLapse(changes.get(id)))
   const message =
     emergency === undefined
       ? text({ ids: waitsFor.join(', ') })
@@ -93,7 +106,7 @@ export function recordDependent(
   change: ChangeRow,
   approvals: number,
 ): void {
-  if (!hasFeature(state.governance, 'dependents')) return
+  if (predates(state.governance, 'dependents')) return
   const { changeId, activation = '' } = change
   const weight: Weight = approvals < 2 ? 'weak' : 'firm'
   // A dependency can have been activated earlier in the same entry.

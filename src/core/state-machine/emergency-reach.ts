@@ -1,5 +1,5 @@
 /** An emergency has few approvals because its rules bound it and because it lapses. These checks keep both true. */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import { splitWords } from '../approval/forms/flat-name.js'
 import { globCovers, globMatches, parseGlob } from '../approval/forms/path.js'
 import { describeWrite } from '../approval/rules/effect.js'
@@ -23,7 +23,8 @@ export function checkEmergencyReach(
   binding: BindingRules,
   partsOf: () => Parts,
 ): Refusal | null {
-  if (kind !== 'emergency' || !hasFeature(state.governance, 'lapseByPath')) return null
+  if (predates(state.governance, 'lapseByPath')) return null
+  if (kind !== 'emergency') return null
   return inOwnSlice(
     state,
     `reach of ${changeId} under ${binding.digest}`,

@@ -2,7 +2,7 @@
  * Records a ratification: an approval of an emergency change after it took effect. Once the quorum is reached the
  * review is closed for good, even if it was overdue.
  */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'
 import { namePaths } from '../approval/forms/path-list.js'
 import { isMember } from '../approval/governed.js'
@@ -13,12 +13,11 @@ import {
   ratifyingRules,
   requiredGroups,
 } from '../approval/rules/quorum.js'
-import type { DecisionBody, Hex16, Id, Ms } from '../approval/types.js'
+import type { DecisionBody, Hex16, Hex32, Id, Ms } from '../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../signing/json.js'
-import { storeRules } from './activation.js'
-import { activateReady, undo } from './activation.js'
+import { activateReady, storeRules, undo } from './activation.js'
 import type { Admitted } from './admit.js'
 import type { ApplyContext, BindingRules, ReadContext } from './apply-context.js'
 import { checkAuthority } from './authority.js'
@@ -43,6 +42,7 @@ import {
   type DecisionRow,
   type Ratified,
 } from './state/records.js'
+import type { State } from './state/state.js'
 import { recordDependent } from './dependencies.js'
 
 export function ratify(
@@ -66,15 +66,23 @@ export function ratify(
   if (reached) {
     const ratified = { at: state.logTime, index, ...splitRatifiers(context, change, by) }
     state.changes.put(changeId, { ...touched, review: { ...review, ratified } })
-    if (hasFeature(state.governance, 'effects')) {
-      storeRules(context, context.reader.binding(change).rules, rulesDigest)
-    }
+    storeRatifyingRules(context, change, rulesDigest)
     events.push({ kind: 'ratified', changeId, by: by.map((each) => each.person) })
     recordDependent(context, change, by.length)
-    if (hasFeature(state.governance, 'dependents'))
-      activateReady(context, state.changeIndex.approved, 'auto')
+    activateDependents(context)
   }
   return storeResult(context, row)
+}
+
+function storeRatifyingRules(context: ApplyContext, change: ChangeRow, digest: Hex32): void {
+  if (predates(context.state.governance, 'effects')) return
+  storeRules(context, context.reader.binding(change).rules, digest)
+}
+
+/** A change that depends on an emergency has waited for its ratification. */
+function activateDependents(context: ApplyContext): void {
+  if (predates(context.state.governance, 'dependents')) return
+  activateReady(context, context.state.changeIndex.approved, 'auto')
 }
 
 function nothingToRatify(change: ChangeRow): Refusal {
@@ -146,7 +154,7 @@ export function whyNoRatification(
 
 /** If a path has lost its emergency rule, the ratifiers of the other paths cannot speak for it. */
 function checkRatifiable({ state }: ReadContext, { rules, effect }: BindingRules): Refusal | null {
-  if (!hasFeature(state.governance, 'authorities')) return null
+  if (predates(state.governance, 'authorities')) return null
   const [path] = effect.pathsOutside(globsOfAll(rules))
   if (path === undefined) return null
   const message = `No emergency rule covers ${path} any more, so nobody can ratify it. Propose it as an ordinary change.`
@@ -227,10 +235,7 @@ export function endOver(context: ApplyContext, later: ChangeRow, emergency: Hex1
 
 function letLapse(context: ApplyContext, change: ChangeRow, until: Ms): void {
   const left = findLeftByLapse(context, change)
-  const { at = 0 } = context.state.activationOf(change) ?? {}
-  const isEarly =
-    hasFeature(context.state.governance, 'lapseByPath') &&
-    until < at + (change.review?.withinMs ?? 0)
+  const isEarly = lapsesEarly(context.state, change, until)
   const how = isEarly
     ? 'An earlier emergency on its paths was not ratified in time, so this one was rolled back too'
     : 'This emergency was not ratified in time, so it was rolled back'
@@ -240,6 +245,12 @@ function letLapse(context: ApplyContext, change: ChangeRow, until: Ms): void {
       : `, apart from ${namePaths(left)}: a schema or a one-way path now rules the earlier value out. Propose the value that you want there.`
   const why = isEarly || left.length > 0 ? how + rest : machineText.unratified
   rollBack(context, { kind: 'lapse', change }, refusal('UNRATIFIED', why, { until }))
+}
+
+function lapsesEarly(state: State, change: ChangeRow, until: Ms): boolean {
+  if (predates(state.governance, 'lapseByPath')) return false
+  const { at = 0 } = state.activationOf(change) ?? {}
+  return until < at + (change.review?.withinMs ?? 0)
 }
 
 /** Returns the deadline of the review. Undefined if there is none, or if it starts with the next Tick. */

@@ -1,5 +1,5 @@
 /** Finds the freezes that stop a write: a change, its next stage, or its pre-approved rollback. */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import type { Freeze } from '../approval/documents/freeze.js'
 import { stopsKind } from '../approval/rules/effective.js'
 import type { ChangeKind, Hex16, Op, Id, Path, Ms } from '../approval/types.js'
@@ -75,7 +75,7 @@ export function freezesForChoices({
   entries,
   changes,
 }: State): ReadonlyMap<Id, Freeze> {
-  if (!hasFeature(governance, 'choicesInIncidents')) return governance.freezes
+  if (predates(governance, 'choicesInIncidents')) return governance.freezes
   const isByDetectors = (path: Path): boolean => {
     const changeId = entries.get(path)?.changeId ?? ''
     // An author chooses the id of a change, and so could give a freeze the same name.
@@ -87,6 +87,6 @@ export function freezesForChoices({
 /** Stages protect nobody while their rollback is frozen, so they wait for that too. */
 function ownWrites({ state, reader }: ReadContext, change: ChangeRow): Writes {
   const { kind, ops, stages } = reader.body(change)
-  const needsRollback = stages !== undefined && hasFeature(state.governance, 'authorities')
-  return { kinds: needsRollback ? [kind, 'rollback'] : [kind], ops }
+  if (predates(state.governance, 'authorities')) return { kinds: [kind], ops }
+  return { kinds: stages === undefined ? [kind] : [kind, 'rollback'], ops }
 }

@@ -2,7 +2,7 @@
  * The conditions for activating a change. All are evaluated at the index at which the activation would happen. Apply
  * stops at the first obstacle; `show` lists them all, in the order of docs/reference/approval-model.md.
  */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import { later } from '../approval/forms/duration.js'
 import { namePaths } from '../approval/forms/path-list.js'
 import { ticketRefusal } from '../approval/rules/tickets.js'
@@ -212,9 +212,7 @@ function afterStateObstacle(context: ReadContext, change: ChangeRow): Refusal | 
     checkEmergencyReach(context.state, body, context.reader.binding(change), () =>
       context.reader.parts(change),
     ) ??
-    (hasFeature(context.state.governance, 'rightToRead')
-      ? checkSchemaAuthor(context, body)
-      : null) ??
+    (predates(context.state.governance, 'rightToRead') ? null : checkSchemaAuthor(context, body)) ??
     context.reader.valueFault(change) ??
     checkReaders(context, body, change.contentDigest, () => context.reader.parts(change)) ??
     checkInnerLayouts(context.state, body, context.reader.binding(change)) ??

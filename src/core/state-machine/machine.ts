@@ -4,7 +4,7 @@
  * transaction.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
-import { features, hasFeature } from '../approval/bodies/features.js'
+import { features, predates } from '../approval/bodies/features.js'
 import type { Hex32, Ms, ProposeBody, Revision } from '../approval/types.js'
 import type { LeafDraft } from '../audit/leaf.js'
 import { invariant } from '../../base/invariant.js'
@@ -141,7 +141,7 @@ export class StateMachine {
         if (fault !== null) return { kind: 'noise', refusal: fault }
         const { message } = admitted
         // Below this level `apply` would compare a guess with the values, so the leader keeps it out of the log.
-        if (message.word === 'propose' && !hasFeature(this.state.governance, 'rightToRead')) {
+        if (message.word === 'propose' && predates(this.state.governance, 'rightToRead')) {
           const { constants, state, reader } = this
           const hidden = checkRightToRead({ constants, state, reader }, admitted)
           if (hidden !== null) return { kind: 'noise', refusal: hidden }

@@ -2,7 +2,7 @@
  * Noise (an unauthenticated command in the Raft log) raises an alarm until an approved change acknowledges it. That
  * change names a log index, not a count: noise is not in the audit log, so a replay or a restore cannot count it.
  */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import { noiseAcknowledgedPath } from '../approval/documents/cluster-settings.js'
 import type { GovernedDocument } from '../approval/documents/registry.js'
 import type { Revision } from '../approval/types.js'
@@ -11,8 +11,10 @@ import type { State } from './state/state.js'
 
 /** Call it inside a journal transaction. */
 export function countNoise(state: State, index: Revision): void {
-  const keepsIndex = hasFeature(state.governance, 'safeguards')
-  state.setMeta({ noise: state.stored.noise + 1, ...(keepsIndex && { lastNoiseIndex: index }) })
+  const noise = state.stored.noise + 1
+  state.setMeta(
+    predates(state.governance, 'safeguards') ? { noise } : { noise, lastNoiseIndex: index },
+  )
 }
 
 /** Refuses the acknowledgement of an entry that does not exist yet. */

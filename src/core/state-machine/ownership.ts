@@ -2,7 +2,7 @@
  * Decides who may act on a change. Revising and withdrawing void its approvals, so the right to do either amounts to a
  * veto.
  */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import type { Person } from '../approval/documents/types.js'
 import { isMember } from '../approval/governed.js'
 import { checkAuthorByRules, pathsOutOfScope } from '../approval/rules/author.js'
@@ -16,18 +16,15 @@ import type { ReadContext } from './apply-context.js'
 import { authorSetNow } from './counted-approvals.js'
 import type { ChangeRow } from './state/records.js'
 
-/** Below feature level 11, anyone who may propose the new revision may revise. */
 export function checkReviser(context: ReadContext, change: ChangeRow, id: Id): Refusal | null {
-  if (!hasFeature(context.state.governance, 'safeguards')) return null
+  if (predates(context.state.governance, 'safeguards')) return null
   const why = whyNotOwner(context, change, id)
   return why === null ? null : refusal('NOT_AN_AUTHOR', `${id} cannot revise this change: ${why}.`)
 }
 
 export function checkWithdrawer(context: ReadContext, change: ChangeRow, id: Id): Refusal | null {
-  if (!hasFeature(context.state.governance, 'safeguards')) {
-    if (isAuthorOrProposer(context, change, id)) return null
-    return refusal('NOT_IN_GROUP', machineText.mayNotWithdraw({ person: id }))
-  }
+  if (predates(context.state.governance, 'safeguards'))
+    return checkAuthorOrProposer(context, change, id)
   const why = whyNotOwner(context, change, id)
   if (why === null) return null
   return refusal('NOT_AN_AUTHOR', `${id} cannot withdraw this change: ${why}.`)
@@ -38,7 +35,8 @@ export function checkScope(
   { state, reader }: ReadContext,
   { person, message }: Admitted,
 ): Refusal | null {
-  if (person.kind !== 'agent' || !hasFeature(state.governance, 'authorities')) return null
+  if (predates(state.governance, 'authorities')) return null
+  if (person.kind !== 'agent') return null
   const change = 'changeId' in message.body ? state.changes.get(message.body.changeId) : undefined
   if (change === undefined) return null
   if (pathsOutOfScope(person, reader.binding(change).effect).length === 0) return null
@@ -47,14 +45,14 @@ export function checkScope(
   })
 }
 
-/** The moment of an activation is chosen by people who have a say in the change. Below feature level 15, by anyone. */
+/** The moment of an activation is chosen by people who have a say in the change. */
 export function checkActivator(
   context: ReadContext,
   change: ChangeRow,
   person: Person,
 ): Refusal | null {
   const { governance } = context.state
-  if (!hasFeature(governance, 'authorities')) return null
+  if (predates(governance, 'authorities')) return null
   const { groups } = context.reader.binding(change)
   const isApprover =
     isHuman(person) && groups.some((group) => isMember(governance, group, person.id))
@@ -79,16 +77,6 @@ function whyNotOwner(context: ReadContext, change: ChangeRow, id: Id): string | 
   return losesRights ? `it takes rights away from ${id}` : null
 }
 
-/** The rule for withdrawing below feature level 11: an author, or any human who may propose on these paths. */
-function isAuthorOrProposer(context: ReadContext, change: ChangeRow, id: Id): boolean {
-  const person = context.state.governance.person(id)
-  if (person === undefined) return false
-  return (
-    authorSetNow(context, change).has(id) ||
-    (isHuman(person) && mayPropose(context, change, person))
-  )
-}
-
 function mayPropose({ state, reader }: ReadContext, change: ChangeRow, author: Person): boolean {
   const { rules, effect } = reader.binding(change)
   const who = { author, ...definedFields({ sponsor: author.sponsor }) }
@@ -105,4 +93,14 @@ function mayPropose({ state, reader }: ReadContext, change: ChangeRow, author: P
 
 function isHuman(person: Person | undefined): boolean {
   return person?.kind === 'human'
+}
+
+/** The rule for withdrawing below feature level 11: an author, or any human who may propose on these paths. */
+function checkAuthorOrProposer(context: ReadContext, change: ChangeRow, id: Id): Refusal | null {
+  const person = context.state.governance.person(id)
+  const mayWithdraw =
+    person !== undefined &&
+    (authorSetNow(context, change).has(id) ||
+      (isHuman(person) && mayPropose(context, change, person)))
+  return mayWithdraw ? null : refusal('NOT_IN_GROUP', machineText.mayNotWithdraw({ person: id }))
 }

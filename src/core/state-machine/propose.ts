@@ -2,7 +2,7 @@
  * Applies a proposal. Revision 1 opens a change, and a later revision supersedes the previous one. The checks are
  * numbered as in docs/reference/approval-model.md.
  */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'
 import { later } from '../approval/forms/duration.js'
 import { isActiveHuman, findAccountOwners } from '../approval/governed.js'
@@ -64,7 +64,7 @@ export function propose(
   const refused =
     checkRevision(context, before, body) ??
     inOwnSlice(context.state, 'author', body.ops, () => checkAuthor(context, body, binding)) ??
-    checkLayouts(context, body) ??
+    (predates(context.state.governance, 'effects') ? checkLayoutsByPath(context, body) : null) ??
     checkSponsor(context, before, body) ??
     checkAgentQuota(context, admitted, before, body) ??
     (isChosen ? null : checkLimits(context, before, body)) ??
@@ -176,18 +176,6 @@ function checkRevision(
   return null
 }
 
-/** Check 10 for layouts, at feature levels 13 and 14. A rollback only restores what an approved change replaced. */
-export function checkLayouts({ state }: ApplyContext, { kind, ops }: ProposeBody): Refusal | null {
-  const { governance } = state
-  const isGuarded = hasFeature(governance, 'layouts') && !hasFeature(governance, 'effects')
-  if (kind === 'rollback' || !isGuarded) return null
-  for (const { path } of ops.filter((op) => isLayoutPath(op.path))) {
-    const rule = ruleAroundLayout(governance, path, kind === 'emergency' ? kind : 'ordinary')
-    if (rule !== undefined) return layoutRefusal(path, rule)
-  }
-  return null
-}
-
 /**
  * A named sponsor is shown to approvers, and cannot approve. Older clients keep the name when a human takes an agent's
  * change over, so one who is an author anyway may be named.
@@ -198,9 +186,10 @@ function checkSponsor(
   { person, sponsor }: ProposeBody,
 ): Refusal | null {
   const { governance } = state
-  if (sponsor === undefined || !hasFeature(governance, 'safeguards')) return null
+  if (predates(governance, 'safeguards')) return null
+  if (sponsor === undefined) return null
   const authors = extendAuthorSet(state, before?.authorSet ?? [], person, undefined)
-  if (!authors.includes(sponsor) && hasFeature(governance, 'registeredSponsors')) {
+  if (!authors.includes(sponsor) && !predates(governance, 'registeredSponsors')) {
     const message = machineText.sponsorOfOther
     return refusal('BODY_INVALID', message, { field: 'sponsor' })
   }
@@ -374,4 +363,21 @@ function countProposal({ state }: ApplyContext, person: string): void {
   const day = dayOf(state.logTime)
   const row = state.quotas.get(person)
   state.quotas.put(person, { day, used: row?.day === day ? row.used + 1 : 1 })
+}
+
+/**
+ * Check 10 for layouts at feature levels 13 and 14, where a rule did not yet reach a layout through its effect. A
+ * rollback only restores what an approved change replaced.
+ */
+export function checkLayoutsByPath(
+  { state }: ApplyContext,
+  { kind, ops }: ProposeBody,
+): Refusal | null {
+  const { governance } = state
+  if (predates(governance, 'layouts') || kind === 'rollback') return null
+  for (const { path } of ops.filter((op) => isLayoutPath(op.path))) {
+    const rule = ruleAroundLayout(governance, path, kind === 'emergency' ? kind : 'ordinary')
+    if (rule !== undefined) return layoutRefusal(path, rule)
+  }
+  return null
 }

@@ -7,7 +7,7 @@
  * latest refused messages are kept longer. Accepted messages are safe through their change, and an `ack` through the
  * state of its key.
  */
-import { clockPath, hasFeature } from '../approval/bodies/features.js'
+import { clockPath, predates } from '../approval/bodies/features.js'
 import { limits } from '../approval/limits.js'
 import type { Hex16, Id } from '../approval/types.js'
 import { notAfterAheadMs } from './apply-context.js'
@@ -92,7 +92,7 @@ export function remember(
 
 /** A message can be replayed after time is set back if no sequence number restarts and it leaves no other trace. */
 function canBeReplayed(state: State, { word, body }: Message, result: FirstResult): boolean {
-  if (!hasFeature(state.governance, 'clockReset')) return false
+  if (predates(state.governance, 'clockReset')) return false
   if ('seq' in body && word !== 'comment') return false
   // Only the latest tallies, and the latest reports about nodes, stay in the state.
   return result.kind === 'refused' || 'node' in body || 'verdict' in body

@@ -2,7 +2,7 @@
  * Runs checks 7 and later of a signed message (docs/reference/approval-model.md) in order, and returns the first
  * failure. The sender is authenticated by now, so a refusal is recorded, and the same bytes get the same answer again.
  */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import type { KeyUse } from '../approval/documents/types.js'
 import type { AckBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
@@ -40,10 +40,11 @@ import { requestEnd } from './temporary/end.js'
 export function submit(context: ApplyContext, admitted: Admitted): CommandResult {
   const first = findFirstResult(context.state, admitted)
   if (first !== undefined) return repeatedResult(first)
-  const asksRight = hasFeature(context.state.governance, 'rightToRead')
   const fault =
     checkEntitled(context.state, admitted) ??
-    (asksRight ? checkRightToRead(context, admitted) : null) ??
+    (predates(context.state.governance, 'rightToRead')
+      ? null
+      : checkRightToRead(context, admitted)) ??
     checkScope(context, admitted) ??
     checkAndTakeCounter(context.state, admitted)
   const outcome = fault === null ? dispatch(context, admitted) : refuse(fault)
@@ -181,11 +182,10 @@ function checkEntitled(state: State, admitted: Admitted): Refusal | null {
   if (word !== 'ack' && state.keys.get(key.keyId)?.acknowledgedAt === undefined) {
     return refusal('KEY_PENDING', machineText.keyPending({ id: key.keyId }), { keyId: key.keyId })
   }
-  const isLimited = hasFeature(state.governance, 'safeguards')
   return (
     checkFresh(state, admitted) ??
     checkSeen(state, admitted) ??
-    (isLimited ? checkMessageLimits(state, admitted) : null)
+    (predates(state.governance, 'safeguards') ? null : checkMessageLimits(state, admitted))
   )
 }
 

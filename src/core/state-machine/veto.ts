@@ -1,5 +1,5 @@
 /** Decides when rejections close a change. */
-import { hasFeature } from '../approval/bodies/features.js'
+import { predates } from '../approval/bodies/features.js'
 import { isDeploymentPath } from '../approval/deployment-path.js'
 import { isVetoed } from '../approval/rules/quorum.js'
 import type { Id, Path } from '../approval/types.js'
@@ -23,7 +23,7 @@ export function vetoesBy(context: ReadContext, change: ChangeRow): readonly Veto
   if (!fillVeto(context, change, rejectedBy)) return []
   const names = rejectedBy.join(', ')
   const own = { change, reason: refusal('NOT_APPROVED', `Rejected by ${names}.`, { rejectedBy }) }
-  if (!hasFeature(context.state.governance, 'safeguards')) return [own]
+  if (predates(context.state.governance, 'safeguards')) return [own]
   const { changeId } = change
   const message = `Rejected by ${names} in change ${changeId}, which asks for the same deployment.`
   const reason = refusal('NOT_APPROVED', message, { rejectedBy, rejectedIn: changeId })

@@ -8,6 +8,7 @@ import {
   windowEnd,
   votersOf,
   hasFeature,
+  predates,
   type Ms,
   type RulePromotion,
 } from '../../core/approval/index.js'
@@ -157,7 +158,7 @@ function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms 
     context.reader.body(change).schedule?.notBefore,
     waitsForReport ? riskDeadline(context, change) : undefined,
     baked === 'unknown' ? undefined : baked,
-    exemptUntil(context, change),
+    predates(context.state.governance, 'lateRollbacks') ? exemptUntil(context, change) : undefined,
   ]
 }
 

@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
+  features,
   isRecipient,
   limits,
   recipientMark,
@@ -144,7 +145,7 @@ await t.test(
     const withOneMore = { ...long, ciphertext: toBase64(Buffer.from(hidden, 'latin1')) }
     t.match(say(at, withOneMore, known), /for others than/)
     t.match(
-      checkSealed(at, long, (name) => known.get(name), false),
+      checkSealed(at, long, (name) => known.get(name), features.manyRecipients - 1),
       { code: 'RECIPIENT_CHANGED', message: /needs feature level 18/ },
     )
     await t.rejects(sealValue(at, 'hunter2', [...many, ...targets]), /the limit is 128/)

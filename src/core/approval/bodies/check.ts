@@ -21,7 +21,7 @@ import {
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { CheckBody, CheckReport } from '../types.js'
-import { hasFeature } from './features.js'
+import { predates } from './features.js'
 import { head } from './propose.js'
 
 const pathOrRoot: Check = (value, at) => (value === '/' ? null : path(value, at))
@@ -57,7 +57,7 @@ export const checkResultBody = object<CheckBody>(
 
 /** An earlier level refuses an outcome in the words of its builds. */
 export function checkResultBodyAt(level: number): Check {
-  return hasFeature(level, 'trials') ? checkResultBody : resultBeforeTrials
+  return predates(level, 'trials') ? resultBeforeTrials : checkResultBody
 }
 
 /** Only a trial can be inconclusive. */

@@ -38,7 +38,7 @@ import type {
   TallyBody,
 } from '../types.js'
 import { checkResultBody, checkResultBodyAt } from './check.js'
-import { hasFeature, laterField, laterVersion, laterWord } from './features.js'
+import { predates, laterField, laterVersion, laterWord } from './features.js'
 import { checkKind } from '../documents/registry.js'
 import { head, largeProposeBody, proposeBody } from './propose.js'
 import { tallyBody, tallyBodyAt } from './tally.js'
@@ -229,7 +229,7 @@ function* decodeInSteps(
   level: number,
 ): Steps<DecodedBody> {
   const word = payloadWord(envelope.type)
-  const mayBeLarge = word === 'propose' && hasFeature(level, 'largeChanges')
+  const mayBeLarge = word === 'propose' && !predates(level, 'largeChanges')
   const tooLarge = checkSize(envelope.body, mayBeLarge ? changeLimits(level) : limits)
   if (tooLarge !== null) return refused(tooLarge)
   const later = word === null ? null : laterWord(word, level)

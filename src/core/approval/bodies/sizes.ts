@@ -4,7 +4,7 @@ import { isSystemPath } from '../forms/path.js'
 import { invalid } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { Path, ProposeBody } from '../types.js'
-import { hasFeature } from './features.js'
+import { predates } from './features.js'
 
 export interface ChangeLimits {
   readonly opsMax: number
@@ -13,9 +13,9 @@ export interface ChangeLimits {
 
 /** Changes of documents stay small, because the receipts of all later changes may have to include them. */
 export function changeLimits(level: number, paths: readonly Path[] = []): ChangeLimits {
-  return hasFeature(level, 'largeChanges') && !paths.some(isSystemPath)
-    ? { opsMax: limits.largeOpsMax, bodyBytesMax: limits.largeBodyBytesMax }
-    : limits
+  if (predates(level, 'largeChanges')) return limits
+  if (paths.some(isSystemPath)) return limits
+  return { opsMax: limits.largeOpsMax, bodyBytesMax: limits.largeBodyBytesMax }
 }
 
 /** Returns the limit for a signed body together with its detached parts. */

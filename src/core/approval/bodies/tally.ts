@@ -18,7 +18,7 @@ import {
 import { limits } from '../limits.js'
 import type { Ending, Selection, TallyBody, UnitCounts } from '../types.js'
 import type { UnitRecord } from '../unit-record.js'
-import { hasFeature } from './features.js'
+import { predates } from './features.js'
 import { head } from './propose.js'
 
 const selection = object<Selection>({
@@ -94,6 +94,7 @@ export const tallyBody = object<TallyBody>(
 
 /** An earlier level refuses a later field as unknown, as its builds did. */
 export function tallyBodyAt(level: number): Check {
-  if (hasFeature(level, 'cures') && hasFeature(level, 'incidentEndings')) return tallyBody
-  return hasFeature(level, 'provenPromotions') ? tallyWithoutCure : tallyWithoutRecord
+  if (predates(level, 'provenPromotions')) return tallyWithoutRecord
+  if (predates(level, 'cures') || predates(level, 'incidentEndings')) return tallyWithoutCure
+  return tallyBody
 }

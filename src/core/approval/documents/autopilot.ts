@@ -1,7 +1,7 @@
 /** The documents for handling unhealthy nodes (docs/guides/rollback.md). */
 import type { Refusal } from '../../../base/errors.js'
 import { fieldText } from '../../../base/refusals/approval-texts.js'
-import { features, hasFeature } from '../bodies/features.js'
+import { features, predates } from '../bodies/features.js'
 import { duration, durationMs } from '../forms/duration.js'
 import {
   by,
@@ -85,7 +85,7 @@ export const autopilotRow: DocumentKind<Autopilot | 'deleted'> = {
   change: 'node',
   // This path is known one feature level earlier than any value for it is accepted.
   level: features.automaticRollback,
-  check: (level) => (hasFeature(level, 'healing') ? autopilot : notUsedYet),
+  check: (level) => (predates(level, 'healing') ? notUsedYet : autopilot),
   mayDelete: true,
   mayFollow: (written, _name, input) =>
     written === 'deleted' ? null : checkAutopilot(written, input.after),

@@ -8,7 +8,7 @@ import type { KeyDescription } from '../../signing/assertion.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import { decodePersonKey } from '../../signing/person-key.js'
 import { decodePublicKey } from '../../signing/verify.js'
-import { features, hasFeature } from '../bodies/features.js'
+import { features, predates } from '../bodies/features.js'
 import { duration } from '../forms/duration.js'
 import { isPath, isSystemPath } from '../forms/path.js'
 import {
@@ -153,7 +153,7 @@ export const federationRow: DocumentKind<FederatedCluster | 'deleted'> = {
   path: '/sys/federation/',
   change: 'policy',
   level: features.federation,
-  check: (level) => (hasFeature(level, 'authenticators') ? withAnyKeys : withPlainKeys),
+  check: (level) => (predates(level, 'authenticators') ? withPlainKeys : withAnyKeys),
   mayDelete: true,
   mayFollow: followsAny,
   // Removing another cluster is never delayed.

@@ -4,7 +4,7 @@ import { fieldText } from '../../../base/refusals/approval-texts.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import { envelopeFromJson, payloadType, verifyEnvelope } from '../../signing/envelope.js'
 import { decodePersonKey } from '../../signing/person-key.js'
-import { features, hasFeature, laterSignature, signatureFormsAt } from '../bodies/features.js'
+import { features, predates, laterSignature, signatureFormsAt } from '../bodies/features.js'
 import {
   anyJson,
   base64,
@@ -56,9 +56,10 @@ const keyWithoutReports = keyWithUses(oneOf('propose', 'approve', 'detect', 'ana
 export const key = keyWithUses(oneOf('propose', 'approve', 'detect', 'analyse', 'check', 'report'))
 
 function keyAt(level: number): Check {
-  if (!hasFeature(level, 'authenticators')) return plainKey
-  if (hasFeature(level, 'scopedServices')) return key
-  return hasFeature(level, 'checks') ? keyWithoutReports : keyWithoutChecks
+  if (predates(level, 'authenticators')) return plainKey
+  if (predates(level, 'checks')) return keyWithoutChecks
+  if (predates(level, 'scopedServices')) return keyWithoutReports
+  return key
 }
 
 function checkId(one: PersonKey, at: string): Refusal | null {
@@ -103,7 +104,7 @@ export function checkUses(
   // Every replica holds the keys of such a service, so they must be good for no message of the log but a check.
   if (serviceScopeOf(owner) !== undefined) {
     if (one.uses.join() === 'report') return null
-    if (one.uses.join() === 'check' && hasFeature(level, 'trials')) return null
+    if (one.uses.join() === 'check' && !predates(level, 'trials')) return null
     return invalid(
       within(at, 'uses'),
       `may hold only report: ${owner.id} is a service with a scope`,
@@ -114,7 +115,7 @@ export function checkUses(
     return invalid(within(at, 'uses'), 'may hold nothing beside check')
   }
   // A service may hold `propose`, but only for changes that carry proof from another cluster.
-  const mayBring = owner.kind === 'service' && hasFeature(level, 'federation')
+  const mayBring = owner.kind === 'service' && !predates(level, 'federation')
   const wrong = one.uses.find(
     (use) => !usesOf[owner.kind].includes(use) && !(mayBring && use === 'propose'),
   )
@@ -158,7 +159,7 @@ function checkNewKey(one: PersonKey, at: string, input: Succession): Refusal | n
  * or outlive a revocation.
  */
 function checkUnused(one: PersonKey, at: string, input: Succession): Refusal | null {
-  if (!hasFeature(input, 'authenticators')) return null
+  if (predates(input, 'authenticators')) return null
   for (const other of input.after.keys()) {
     if (other.publicKey !== one.publicKey || other.keyId === one.keyId) continue
     // The message omits the other key, because the order of keys differs between nodes.

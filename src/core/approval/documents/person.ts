@@ -1,7 +1,7 @@
 /** People, agents and services, at `/sys/people/<id>` and in genesis. They are never deleted. */
 import type { Refusal } from '../../../base/errors.js'
 import { fieldText } from '../../../base/refusals/approval-texts.js'
-import { features, hasFeature } from '../bodies/features.js'
+import { features, predates } from '../bodies/features.js'
 import { account } from '../forms/account.js'
 import { glob, globCovers, parseGlob } from '../forms/path.js'
 import {
@@ -60,8 +60,9 @@ const personOrScopedService = object<Person>(fields, (one, at) => {
 })
 
 function personAt(level: number): Check {
-  if (hasFeature(level, 'scopedServices')) return personOrScopedService
-  return hasFeature(level, 'safeguards') ? person : plainPerson
+  if (predates(level, 'safeguards')) return plainPerson
+  if (predates(level, 'scopedServices')) return person
+  return personOrScopedService
 }
 
 function checkFieldsOfKind(one: Person, at: string): Refusal | null {
@@ -133,7 +134,7 @@ function isAsTight(before: Person | undefined, after: Person): boolean {
 
 /** A rule requires a service's trial only within its scope, so a narrower scope frees the changes outside it. */
 function narrowsTrial({ before, featureLevel }: WeakeningContext, after: Person): boolean {
-  if (!hasFeature(featureLevel, 'trials')) return false
+  if (predates(featureLevel, 'trials')) return false
   if (isCovered(after.scope ?? [], before.person(after.id)?.scope ?? [])) return false
   return [...before.policies()]
     .flatMap(({ document }) => document.rules.flatMap(({ checks = [] }) => checks))

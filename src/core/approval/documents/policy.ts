@@ -7,7 +7,7 @@ import { refusal, type Refusal } from '../../../base/errors.js'
 import { fieldText } from '../../../base/refusals/approval-texts.js'
 import { measureDepth, valueDepthMax } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
-import { features, hasFeature } from '../bodies/features.js'
+import { features, predates } from '../bodies/features.js'
 import { stage } from '../bodies/propose.js'
 import { duration, durationMs } from '../forms/duration.js'
 import { glob, isSystemPath } from '../forms/path.js'
@@ -284,14 +284,18 @@ const policyWithoutOrigins = policyShape(
   object<RuleWithout<'origins' | 'keys' | 'checks'>>(ruleFields, checkRule),
 )
 
-/** Below its feature level a field is unknown, as it is to older builds. */
 function documentAt(level: number): Check {
-  if (!hasFeature(level, 'federation')) return policyWithoutOrigins
-  if (!hasFeature(level, 'authenticators')) return policyWithoutKeys
-  if (!hasFeature(level, 'checks')) return policyWithoutChecks
-  if (!hasFeature(level, 'requiredStages')) return policyWithoutStages
-  if (!hasFeature(level, 'tickets')) return policyWithoutTickets
-  return hasFeature(level, 'provenPromotions') ? policyDocument : policyWithoutExceptions
+  return predates(level, 'provenPromotions') ? earlierDocumentAt(level) : policyDocument
+}
+
+/** Below its feature level a field is unknown, as it was to the builds of that level. */
+function earlierDocumentAt(level: number): Check {
+  if (predates(level, 'federation')) return policyWithoutOrigins
+  if (predates(level, 'authenticators')) return policyWithoutKeys
+  if (predates(level, 'checks')) return policyWithoutChecks
+  if (predates(level, 'requiredStages')) return policyWithoutStages
+  if (predates(level, 'tickets')) return policyWithoutTickets
+  return policyWithoutExceptions
 }
 
 export const policyRow: DocumentKind<PolicyDocument | 'deleted'> = {

@@ -1,5 +1,5 @@
 /** Read restrictions on paths, at `/sys/readers/<name>` (docs/operating/read-access.md). */
-import { features, hasFeature } from '../bodies/features.js'
+import { features, predates } from '../bodies/features.js'
 import { glob, globCovers, parsedGlobs } from '../forms/path.js'
 import {
   id,
@@ -50,7 +50,7 @@ export const readersRow: DocumentKind<Readers | 'deleted'> = {
   path: '/sys/readers/',
   change: 'policy',
   level: features.readers,
-  check: (level) => (hasFeature(level, 'privateClusters') ? readers : plainReaders),
+  check: (level) => (predates(level, 'privateClusters') ? plainReaders : readers),
   mayDelete: true,
   mayFollow: followsAny,
   weakens: (after, name, context) => {

@@ -6,7 +6,7 @@ import { refusal, type Refusal } from '../../../base/errors.js'
 import { approvalText, fieldText } from '../../../base/refusals/approval-texts.js'
 import { measureDepth, valueDepthMax } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
-import { above, laterKind, hasFeature } from '../bodies/features.js'
+import { above, laterKind, predates } from '../bodies/features.js'
 import { isSystemPath } from '../forms/path.js'
 import { invalid, isId } from '../forms/shape.js'
 import type { ChangeKind, Op, Path } from '../types.js'
@@ -131,7 +131,7 @@ export function isServiceOfPerson(path: Path, paths: readonly Path[]): boolean {
 export function checkKind(kind: ChangeKind, paths: readonly Path[], level: number): Refusal | null {
   const later = laterKind(kind, level)
   if (later !== null) return later
-  const mayAddService = kind === 'identity' && hasFeature(level, 'scopedServices')
+  const mayAddService = kind === 'identity' && !predates(level, 'scopedServices')
   for (const path of paths) {
     if (mayAddService && isServiceOfPerson(path, paths)) continue
     const found = kindOfPath(path)

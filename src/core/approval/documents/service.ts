@@ -1,7 +1,7 @@
 /** A service, at `/sys/services/<name>`. It restricts nothing, and is input to the risk analysis (docs/reference/risk.md). */
 import { canonicalText } from '../../signing/canonical-json.js'
 import { compareCodeUnits, type Json } from '../../signing/json.js'
-import { features, hasFeature } from '../bodies/features.js'
+import { features, predates } from '../bodies/features.js'
 import { glob, isPath } from '../forms/path.js'
 import {
   by,
@@ -65,7 +65,7 @@ export const serviceRow: DocumentKind<Service | 'deleted'> = {
   nameField: 'name',
   change: 'policy',
   level: features.services,
-  check: (level) => (hasFeature(level, 'sealing') ? service : serviceWithoutRecipient),
+  check: (level) => (predates(level, 'sealing') ? serviceWithoutRecipient : service),
   mayDelete: true,
   mayFollow: followsAny,
   weakens: (written, name, { watch }) => {

@@ -6,7 +6,7 @@ import type { Refusal } from '../../../base/errors.js'
 import { fieldText } from '../../../base/refusals/approval-texts.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import { asJson, compareCodeUnits } from '../../signing/json.js'
-import { features, hasFeature } from '../bodies/features.js'
+import { features, predates } from '../bodies/features.js'
 import { duration, durationMs } from '../forms/duration.js'
 import {
   by,
@@ -106,7 +106,7 @@ export const signalRow: DocumentKind<Signal | 'deleted'> = {
   nameField: 'name',
   change: 'policy',
   level: features.signals,
-  check: (level) => (hasFeature(level, 'signalUnits') ? signal : signalWithoutUnits),
+  check: (level) => (predates(level, 'signalUnits') ? signalWithoutUnits : signal),
   mayDelete: true,
   mayFollow: (after, _name, input) =>
     after === 'deleted' ? null : checkPosters(after, input.after),

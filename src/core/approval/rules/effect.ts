@@ -11,7 +11,7 @@ import { mapInSteps } from '../../../base/steps.js'
 import { commonStart } from '../../../base/text.js'
 import { sha256OfText } from '../../signing/hash.js'
 import type { Json } from '../../signing/json.js'
-import { hasFeature } from '../bodies/features.js'
+import { predates } from '../bodies/features.js'
 import { deploymentsPrefix } from '../deployment-path.js'
 import type { Rule, PolicyDocument } from '../documents/types.js'
 import {
@@ -77,6 +77,7 @@ interface Mark {
 /** What a value can change besides its own path. */
 export type Inside = Members | Mark
 
+/** Without policies, the effect is the paths and nothing else. That is the rule of the first levels, so it borrows them. */
 const pathsOnly: PoliciesAtLevel = { featureLevel: 0, policies: () => [] }
 
 export class Effect {
@@ -104,7 +105,7 @@ export class Effect {
   ) {
     const written = describeWrites(paths, governed !== pathsOnly)
     const hasParts =
-      paths.some((path) => listOfPart(path) !== undefined) && hasFeature(governed, 'sealedParts')
+      paths.some((path) => listOfPart(path) !== undefined) && !predates(governed, 'sealedParts')
     this.#written = hasParts ? written.map((one) => this.#asItsList(one)) : written
     this.#commonStart = commonStart(this.#written.flatMap(({ setting }) => setting?.name ?? []))
     this.#governed = governed
@@ -192,7 +193,7 @@ export class Effect {
 
   /** Most globs begin unlike all names of the change. One comparison then saves one for each path. */
   #isNear({ flat }: PreparedGlob): boolean {
-    if (!hasFeature(this.#governed, 'effects')) return false
+    if (predates(this.#governed, 'effects')) return false
     const start = flat.whole[0] ?? ''
     return start.startsWith(this.#commonStart) || this.#commonStart.startsWith(start)
   }
@@ -205,7 +206,8 @@ export class Effect {
     if (matched >= 0 && matched >= this.#ownNameLength(path)) return true
     if (isForFolder) {
       if (globsOverlap(glob, below)) return true
-      if (!isLayoutPath(path) || !hasFeature(this.#governed, 'markedSpellings')) return false
+      if (!isLayoutPath(path)) return false
+      if (predates(this.#governed, 'markedSpellings')) return false
     }
     // This spares reading the old value for most globs.
     const start = flat.whole[0] ?? ''

@@ -1,7 +1,7 @@
 /** Shared input and caches for the satisfiability checks of one state (satisfiable.ts). */
 import type { ErrorCode } from '../../../base/error-table.js'
 import { refusal, type ErrorDetails, type Refusal } from '../../../base/errors.js'
-import { hasFeature } from '../bodies/features.js'
+import { predates } from '../bodies/features.js'
 import { globsOverlap, parseGlob } from '../forms/path.js'
 import {
   deviceBoundApprovers,
@@ -64,7 +64,7 @@ export function beginInspection(
     minimum,
     code: codeFor[what],
     featureLevel,
-    families: hasFeature(featureLevel, 'nodeChanges') ? [...firstFamilies, 'nodes'] : firstFamilies,
+    families: predates(featureLevel, 'nodeChanges') ? firstFamilies : [...firstFamilies, 'nodes'],
     rules,
     approvers: possibleApprovers(after),
     authors: sortedIds(possibleAuthors(after)),

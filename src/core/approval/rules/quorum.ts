@@ -6,7 +6,7 @@
 import { caches } from '../../../base/caches.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import { maxOf, minOf } from '../../../base/lists.js'
-import { hasFeature } from '../bodies/features.js'
+import { predates } from '../bodies/features.js'
 import { durationMs } from '../forms/duration.js'
 import {
   globCovers,
@@ -241,8 +241,8 @@ export function approvalsOfLines(
  * applies too, so an emergency is either approved like any other change or undone.
  */
 export function ratifyingRules(rules: readonly EffectiveRule[], level: number): EffectiveRule[] {
-  const once = hasFeature(level, 'authorities') &&
-    isGlobal(rules) && { distinct: 'global' as const }
+  const countsOnce = isGlobal(rules) && !predates(level, 'authorities')
+  const once = countsOnce && { distinct: 'global' as const }
   return rules.flatMap(({ policy, rule: { id, paths, ratify, keys } }) =>
     ratify === undefined
       ? []

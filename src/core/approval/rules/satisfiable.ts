@@ -10,7 +10,7 @@
  */
 import { refusal, type Refusal } from '../../../base/errors.js'
 import { approvalText, ruleText, formText } from '../../../base/refusals/approval-texts.js'
-import { hasFeature } from '../bodies/features.js'
+import { hasFeature, predates } from '../bodies/features.js'
 import { durationMs } from '../forms/duration.js'
 import { globMatches, parseGlob } from '../forms/path.js'
 import { isMember, sortedIds, type Governed } from '../governed.js'
@@ -194,8 +194,9 @@ function checkOrigins(inspection: Inspection, { policy, rule }: EffectiveRule): 
 
 /** If `ratify` required fewer approvals than the minimum, an emergency might never be ratified. */
 function checkRatifyCount(inspection: Inspection, effective: EffectiveRule): Refusal | null {
+  if (predates(inspection, 'emergencies')) return null
   const { ratify } = effective.rule
-  if (ratify === undefined || !hasFeature(inspection, 'emergencies')) return null
+  if (ratify === undefined) return null
   const total = ratify.need.reduce((sum, line) => sum + line.count, 0)
   const need = ratifiersMinOfRule(inspection.minimum, effective.rule)
   if (total >= need) return null
@@ -252,7 +253,7 @@ function checkSatisfiable(inspection: Inspection, effective: EffectiveRule): Ref
     const fault = checkFillable(inspection, requiredApprovals, out, tier)
     if (fault !== null) return fault
   }
-  const ratifying = hasFeature(inspection, 'authorities') ? together : [effective]
+  const ratifying = predates(inspection, 'authorities') ? [effective] : together
   const ratify = ratifying.flatMap((one) => approvalsOfLines(one, one.rule.ratify?.need ?? []))
   return checkFillable(inspection, ratify, out, 'ratify')
 }

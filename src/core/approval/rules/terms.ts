@@ -123,7 +123,7 @@ export interface GrantTerms {
  */
 export type WhyNoGrant = 'rules' | 'paths' | 'bake' | 'author' | 'node'
 
-type GrantVerdict =
+export type GrantVerdict =
   | { readonly kind: 'granted'; readonly terms: GrantTerms }
   | { readonly kind: 'none'; readonly why: WhyNoGrant }
 

@@ -1,6 +1,6 @@
 /** A trial is the check that a service with a scope signs after it has run with proposed values (docs/guides/trials.md). */
 import type { Json } from '../../signing/json.js'
-import { hasFeature } from '../bodies/features.js'
+import { predates } from '../bodies/features.js'
 import { standingWrittenBy } from '../documents/standing.js'
 import type { Person, Rule, RuleCheck } from '../documents/types.js'
 import type { Governed } from '../governed.js'
@@ -14,11 +14,8 @@ type Ops = readonly (Pick<Op, 'path'> & { readonly value?: Json })[]
 
 /** A service without a scope can sign an ordinary check of the same name. */
 export function isTrialOf(governed: PeopleAtLevel, name: Id, service: Id): boolean {
-  return (
-    name === trialName &&
-    hasFeature(governed, 'trials') &&
-    serviceScopeOf(governed.person(service)) !== undefined
-  )
+  if (predates(governed, 'trials')) return false
+  return name === trialName && serviceScopeOf(governed.person(service)) !== undefined
 }
 
 /** Returns the paths whose values a trial would alter. A standing approval is tried with its choices. */

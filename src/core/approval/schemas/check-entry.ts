@@ -2,6 +2,7 @@
 import { refusal, type Refusal } from '../../../base/errors.js'
 import { approvalText } from '../../../base/refusals/approval-texts.js'
 import { compareCodeUnits, type Json } from '../../signing/json.js'
+import { featureLevelMax, predates } from '../bodies/features.js'
 import {
   globMatches,
   globMatchesSegments,
@@ -43,17 +44,18 @@ export function validateEntry(
     isDetached,
   }: { readonly path: Path; readonly value: Json; readonly isDetached: boolean },
   work: Work,
-  knowsFiles = false,
+  level: number = featureLevelMax,
 ): Refusal | null {
+  const predatesFiles = predates(level, 'fileSchemas')
   for (const name of schemasOver(schemas, path, work)) {
     const document = schemas.get(name) as SchemaDocument
-    const defaults = knowsFiles ? defaultsOf(document.schema) : undefined
+    const defaults = predatesFiles ? undefined : defaultsOf(document.schema)
     // The values of a chart are checked as a file, also where they are one value.
     if (defaults && parsedGlobs(fileGlobsOf(document)).some((glob) => globMatches(glob, path)))
       continue
     const { faults } = validateAgainst(document.schema, withDefaults(value, defaults, work), work, {
       faultsMax: faultsPerMessageMax,
-      hasSecrets: knowsFiles && !isPlaceholder(value),
+      hasSecrets: predatesFiles ? false : !isPlaceholder(value),
     })
     if (work.left < 0) return tooMuchWork(path)
     if (faults.length === 0) continue

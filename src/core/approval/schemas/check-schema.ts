@@ -3,7 +3,7 @@ import type { Refusal } from '../../../base/errors.js'
 import { fieldText } from '../../../base/refusals/approval-texts.js'
 import { measureDepth, valueDepthMax } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
-import { featureLevelMax, hasFeature } from '../bodies/features.js'
+import { featureLevelMax, predates } from '../bodies/features.js'
 import { glob, parsedGlobs } from '../forms/path.js'
 import { invalid, itself, object, required, uniqueListOf, type Check } from '../forms/shape.js'
 import { limits } from '../limits.js'
@@ -19,7 +19,7 @@ export function findSchemaFaults(
   level: number = featureLevelMax,
 ): readonly Refusal[] {
   if (measureDepth(schema) > valueDepthMax) return [invalid(at, 'is nested too deep')]
-  if (!hasFeature(level, 'schemaPatterns')) return findBasicFaults(schema, at)
+  if (predates(level, 'schemaPatterns')) return findBasicFaults(schema, at)
   return outlineSchema(schema).faults.map(({ place, why }) => invalid(at + place, why))
 }
 

@@ -1,6 +1,6 @@
 /** Checks what a change wrote: that the signed revision is the one in the leaf, and whether it was rolled back. */
 import { decodeBody } from '../../approval/bodies/decode-body.js'
-import { featureLevelMax, hasFeature } from '../../approval/bodies/features.js'
+import { featureLevelMax, predates } from '../../approval/bodies/features.js'
 import type { EffectiveRule, Genesis } from '../../approval/documents/types.js'
 import { ruleMatches } from '../../approval/rules/effective.js'
 import { decideGrantTerms } from '../../approval/rules/terms.js'
@@ -225,7 +225,7 @@ export function grantedPaths(
   if (decideGrantTerms(rules, body).kind === 'none') return new Set()
   const matched = rules.filter(({ rule }) => paths.some((path) => ruleMatches(rule, path)))
   if (decideGrantTerms(matched, body).kind === 'none') return new Set()
-  if (!hasFeature(genesis, 'authorities')) return new Set(paths)
+  if (predates(genesis, 'authorities')) return new Set(paths)
   const granting = matched.filter(({ rule }) => rule.rollback?.plan === 'inverse')
   return new Set(paths.filter((path) => granting.some(({ rule }) => ruleMatches(rule, path))))
 }

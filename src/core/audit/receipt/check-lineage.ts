@@ -4,7 +4,7 @@
  * a key was not revoked.
  */
 import { decodeBody } from '../../approval/bodies/decode-body.js'
-import { featureLevelMax, hasFeature } from '../../approval/bodies/features.js'
+import { featureLevelMax, predates } from '../../approval/bodies/features.js'
 import type { EffectiveRule, Genesis } from '../../approval/documents/types.js'
 import { epochPath, isInDrill } from '../../approval/recovery.js'
 import type { Hex16, Id, Ms, Op } from '../../approval/types.js'
@@ -47,9 +47,9 @@ interface LineageCheck {
   readonly standing?: ProvenStanding
 }
 
-/** A cluster created at this feature level or later includes the lineage in every receipt. */
+/** Every receipt includes the lineage, unless its cluster began before there was one. */
 export function requiresLineage({ featureLevel }: Pick<Genesis, 'featureLevel'>): boolean {
-  return hasFeature(featureLevel, 'safeguards')
+  return !predates(featureLevel, 'safeguards')
 }
 
 /** Only a lineage shows whether a restored value comes from a standing approval. */

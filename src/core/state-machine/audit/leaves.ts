@@ -2,7 +2,7 @@
  * Turns the events of an entry into leaves of the audit log's Merkle tree, one per event, in order. The first leaf
  * carries the signed command, so that the audit log alone is enough to replay the entry.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { nodesDigest } from '../../approval/documents/node.js'
 import { fitPaths, fitsLeaf, encodeLeaf, type LeafDraft } from '../../audit/leaf.js'
 import { leafHash } from '../../audit/merkle/hash.js'
@@ -78,10 +78,10 @@ export function draftLeaves(context: ApplyContext, command: Command | null): rea
  * place of the signature. And while any path is restricted, an entry ends with a leaf that only names the state's root.
  */
 function keepChangesApart(state: State, contents: readonly LeafContent[]): readonly LeafContent[] {
-  const [first] = contents
   const { governance } = state
-  if (first === undefined || first.type === 'checkpoint' || !hasFeature(governance, 'salts'))
-    return contents
+  if (predates(governance, 'salts')) return contents
+  const [first] = contents
+  if (first === undefined || first.type === 'checkpoint') return contents
   const apart = contents.map((content): LeafContent => {
     const { subj, body } = content
     const { changeId } = body
@@ -141,17 +141,20 @@ function count(state: State, { subj, type }: Pick<LeafDraft, 'subj' | 'type'>, a
 
 function draftContents(context: ApplyContext, command: Command | null): readonly LeafContent[] {
   const contents: LeafContent[] = []
-  const isFitted = hasFeature(context.state.governance, 'largeChanges')
   for (const event of context.events) {
     const content = draftContent(event, context.state)
-    if (content !== null)
-      contents.push(isFitted ? { ...content, body: fitPaths(content.body) } : content)
+    if (content !== null) contents.push(fitContent(content, context.state))
   }
   // A Tick that only advances time gets no leaf, because every leaf carries the time.
   if (command?.kind !== 'tick' || !context.state.journal.hasTouched(isProven)) return contents
   const stamps = command.stamps.map((stamp) => envelopeToJson(stamp))
   const body = { ms: context.state.logTime, stamps }
   return [{ type: 'tick', subj: wholeCluster, body }, ...contents]
+}
+
+function fitContent(content: LeafContent, { governance }: State): LeafContent {
+  if (predates(governance, 'largeChanges')) return content
+  return { ...content, body: fitPaths(content.body) }
 }
 
 function draftContent(event: MachineEvent, state: State): LeafContent | null {
@@ -325,9 +328,8 @@ function commandFields(command: Submit, digests: readonly string[], state: State
 
 /** A body that does not fit into its leaf becomes the first part. */
 function leafParts({ envelope, detached }: Submit, { governance }: State): Leaf['parts'] {
-  const isInLeaf =
-    !hasFeature(governance, 'largeChanges') || fitsLeaf(envelope.body, detached.length)
-  return isInLeaf ? detached : [envelope.body, ...detached]
+  if (predates(governance, 'largeChanges')) return detached
+  return fitsLeaf(envelope.body, detached.length) ? detached : [envelope.body, ...detached]
 }
 
 type Submit = Extract<Command, { kind: 'submit' }>
@@ -416,7 +418,7 @@ export function beginLog(
   { state, index, term }: Pick<ApplyContext, 'state' | 'index' | 'term'>,
   clusterId: string,
 ): readonly LeafDraft[] {
-  if (!hasFeature(state.governance, 'auditLog')) return []
+  if (predates(state.governance, 'auditLog')) return []
   state.setTree({ size: 0, frontier: [], news: 0 })
   for (const node of state.governance.nodes()) openKeys(state, node)
   countStart(state)

@@ -3,7 +3,7 @@
  * a restricted value. `apply` has no randomness, so a salt is derived from a signature: only those who may read a
  * message see it, and nobody else can compute it. A row that holds its own signature needs no salt.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { isSystemPath } from '../../approval/forms/path.js'
 import type { Hex16, Path } from '../../approval/types.js'
 import type { Envelope } from '../../signing/envelope.js'
@@ -14,12 +14,14 @@ import type { State } from '../state/state.js'
 const saltDigits = 32
 
 export function saltOfMessage({ governance }: State, { signature }: Envelope): Salted {
-  return hasFeature(governance, 'salts') ? { salt: sha256Hex(signature).slice(0, saltDigits) } : {}
+  if (predates(governance, 'salts')) return {}
+  return { salt: sha256Hex(signature).slice(0, saltDigits) }
 }
 
 /** Returns the salt of the change's current revision, also if that was proposed before rows had salts. */
 export function saltOfChange(state: State, changeId: Hex16): Salted {
-  const change = hasFeature(state.governance, 'salts') ? state.changes.get(changeId) : undefined
+  if (predates(state.governance, 'salts')) return {}
+  const change = state.changes.get(changeId)
   if (change === undefined) return {}
   if (change.salt !== undefined) return { salt: change.salt }
   const revision = state.revisions.get(revisionRowId(changeId, change.revision))

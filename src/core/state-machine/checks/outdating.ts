@@ -5,7 +5,7 @@
  * So does the activation of a change that it depends on. The check may have seen a revision of that change which wrote
  * other paths than the one that takes effect.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { isSystemPath } from '../../approval/forms/path.js'
 import { limits } from '../../approval/limits.js'
 import { Effect } from '../../approval/rules/effect.js'
@@ -83,11 +83,12 @@ function changedBy(
   written: readonly Path[],
 ): (reads: readonly Path[]) => boolean {
   const touched = withAncestors(written)
+  const isTouched = (reads: readonly Path[]): boolean => reads.some((path) => touched.has(path))
+  if (predates(governance, 'effects')) return isTouched
   const effect = new Effect(written, governance, () => ['unknown'])
   return (reads) =>
-    reads.some((path) => touched.has(path)) ||
-    (hasFeature(governance, 'effects') &&
-      effect.reaches(reads.filter((path) => path !== '/').map((path) => `${path}/**`)))
+    isTouched(reads) ||
+    effect.reaches(reads.filter((path) => path !== '/').map((path) => `${path}/**`))
 }
 
 /** Returns every entry of `reads` that would cover one of these paths. The root covers nothing under `/sys/`. */

@@ -2,12 +2,7 @@
  * Starts a new epoch (the period from one restore to the next) from a state's records, to create the nodes of a
  * restored cluster. No log entry does this, so no node or message can trigger it.
  */
-import {
-  clockPath,
-  featureLevelPath,
-  features,
-  hasFeature,
-} from '../../approval/bodies/features.js'
+import { clockPath, featureLevelPath, features, predates } from '../../approval/bodies/features.js'
 import type { Genesis, GenesisNode } from '../../approval/documents/types.js'
 import {
   beginningFor,
@@ -212,7 +207,7 @@ function applyRestore(constants: ClusterConstants, state: State, beginning: Begi
   closeChanges(context)
   const isSetBack = beginning.logTime < state.logTime
   if (isSetBack) setBack(context, beginning.logTime)
-  if (hasFeature(beginning, 'safeguards')) endRollouts(context)
+  if (!predates(beginning, 'safeguards')) endRollouts(context)
   empty(state.subjects)
   empty(state.logKeys)
   empty(state.checkpoints)

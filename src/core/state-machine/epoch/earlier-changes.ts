@@ -2,7 +2,7 @@
  * Handles changes that were activated before the latest restore. They are in an earlier audit log, so no receipt could
  * prove a later write on their behalf (such as a rollback), and every verifying reader would stop at that write.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { epochPath } from '../../approval/recovery.js'
 import type { Revision } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
@@ -25,7 +25,8 @@ export function checkSameEpoch(state: State, change: ChangeRow): Refusal | null 
   return refusal('NO_GRANT', message, { changeId })
 }
 
-/** The same check for apply. Logs below feature level 11 may contain such writes, and must replay unchanged. */
+/** The same check for apply. Old logs may contain such writes. */
 export function checkMayWrite(state: State, change: ChangeRow): Refusal | null {
-  return hasFeature(state.governance, 'safeguards') ? checkSameEpoch(state, change) : null
+  if (predates(state.governance, 'safeguards')) return null
+  return checkSameEpoch(state, change)
 }

@@ -2,7 +2,7 @@
  * Checks a proposal that comes with proof from another cluster: the proof against that cluster's document, the ops
  * against those activated there, and both against the changes already imported from there.
  */
-import { hasFeature, signatureFormsAt } from '../../approval/bodies/features.js'
+import { predates, signatureFormsAt } from '../../approval/bodies/features.js'
 import { federationPath, type FederatedCluster } from '../../approval/documents/federation.js'
 import { asDocument } from '../../approval/documents/stored.js'
 import type { Hex32, Id, Op, Origin, ProposeBody } from '../../approval/types.js'
@@ -39,10 +39,11 @@ export function checkForeignProof(
   if (cluster === undefined) {
     return invalid(`there is no document ${federationPath(origin.from)}`)
   }
-  const [now, level] = [state.logTime, state.governance.featureLevel]
+  const now = state.logTime
+  const level = state.governance.featureLevel
   const proof = decodeExcerpt(parts.get(origin.proofDigest) ?? null, signatureFormsAt(level))
   if (proof.kind === 'refused') return invalid(proof.why)
-  const versions = hasFeature(level, 'unbrokenFederation') ? readVersions(state, origin.from) : []
+  const versions = predates(level, 'unbrokenFederation') ? [] : readVersions(state, origin.from)
   const verdict = checkOrigin({ cluster, versions, origin, now, level, proof: proof.value })
   if (verdict.kind === 'refused') return verdict
   const { proven } = verdict

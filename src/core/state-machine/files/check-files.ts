@@ -2,7 +2,7 @@
  * Check 14 for files (docs/guides/schemas.md#check-an-imported-file): a change brings no new error into a folder that has a schema, and
  * a new schema fits the folders that exist. Rollbacks and lapses never ask here.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { asDocument } from '../../approval/documents/stored.js'
 import type { ValueSchema } from '../../approval/documents/types.js'
 import { isAtOrBelow } from '../../approval/forms/path.js'
@@ -57,7 +57,8 @@ function checkOps(
   partsOf: () => Parts,
 ): Refusal | null {
   const { governance, stageIndex } = state
-  if (!hasFeature(governance, 'fileSchemas') || kind === 'rollback') return null
+  if (predates(governance, 'fileSchemas')) return null
+  if (kind === 'rollback') return null
   const isSchemaChange = writesSchemas(ops)
   if (governance.schemas.size === 0 && !isSchemaChange) return null
   const rollouts = [...stageIndex.rollingOut].sort(compareCodeUnits)

@@ -1,5 +1,5 @@
 /** Finds the files that schemas check. A file is named by its prefix, or by its path if it is one value. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import type { SchemaDocument, ValueSchema } from '../../approval/documents/types.js'
 import {
   globMatchesSegments,
@@ -44,11 +44,11 @@ export function findFileSchemas(state: State, paths: readonly Path[]): readonly 
 
 /** A wildcard that was approved when only single values were checked may match folders that its author never meant. */
 export function activeGlobsOf(state: State, name: Id, document: SchemaDocument): readonly Glob[] {
-  const isMeant =
-    defaultsOf(document.schema) !== undefined ||
-    hasFeature(levelAt(state, state.modRevision(schemasFolder + name)), 'fileSchemas')
   const globs = fileGlobsOf(document)
-  return isMeant ? globs : globs.filter((glob) => !glob.includes('*'))
+  if (defaultsOf(document.schema) !== undefined) return globs
+  const approvedAt = levelAt(state, state.modRevision(schemasFolder + name))
+  if (predates(approvedAt, 'fileSchemas')) return globs.filter((glob) => !glob.includes('*'))
+  return globs
 }
 
 /** Returns the files that hold one of `paths`, and the existing ones under the prefixes `below`. */

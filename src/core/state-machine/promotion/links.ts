@@ -1,5 +1,5 @@
 /** A change that follows others is a promotion from them, whether or not a rule asks for one: from the first of two linked changes, or from its sources. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { isOpen } from '../../approval/change-state.js'
 import { durationText } from '../../approval/forms/duration.js'
 import { limits } from '../../approval/limits.js'
@@ -18,7 +18,8 @@ import { findSources, promotionsOfSources } from './sources.js'
 const standMaxMs = 15 * 60_000
 
 export function findFirst(state: State, body: ProposeBody): ChangeRow | undefined {
-  const id = hasFeature(state.governance, 'promotedDeployments') ? firstOf(body) : undefined
+  if (predates(state.governance, 'promotedDeployments')) return undefined
+  const id = firstOf(body)
   return id === undefined ? undefined : state.changes.get(id)
 }
 

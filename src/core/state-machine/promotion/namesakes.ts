@@ -1,5 +1,5 @@
 /** Keeps a path in `promote.except`, or one of an emergency, from changing another setting under another spelling (docs/reference/approval-model.md#the-effect-of-a-change). */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import type { RulePromotion } from '../../approval/documents/types.js'
 import { splitWords } from '../../approval/forms/flat-name.js'
 import { mayRead } from '../../approval/read-rights.js'
@@ -98,7 +98,7 @@ export class Namesakes {
   /** Reports whether the value at this path has a member with these words, as `db` can have for `db.port`. */
   #holds(path: Path, words: readonly string[], orLonger: boolean): boolean {
     const { governance, entries } = this.#state
-    if (!hasFeature(governance, 'namesakesInMappings')) return false
+    if (predates(governance, 'namesakesInMappings')) return false
     const content = entries.get(path)?.content
     if (content !== undefined && holdsSealedJson(content)) return true
     const members = this.#members.get(path) ?? new MemberNames(valueIn(content))

@@ -1,5 +1,5 @@
 /** Holds a change until its values have stood elsewhere (docs/guides/rollouts.md#promote-a-change). */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { isOpen } from '../../approval/change-state.js'
 import { deploymentsPrefix, isDeploymentPath } from '../../approval/deployment-path.js'
 import { later } from '../../approval/forms/duration.js'
@@ -81,11 +81,8 @@ function checkPromotable(
   binding: BindingRules,
   partsOf: () => Parts,
 ): Refusal | null {
-  if (
-    !hasFeature(context.state.governance, 'effects') ||
-    !isPromoted(context, body, binding, partsOf)
-  )
-    return null
+  if (predates(context.state.governance, 'effects')) return null
+  if (!isPromoted(context, body, binding, partsOf)) return null
   const found = findUnpromotable(binding.rules, binding.effect)
   if (found === undefined) return null
   const { path, to } = found
@@ -136,9 +133,9 @@ const known = caches.byObject<
 export function standings(context: ReadContext, change: ChangeRow): readonly Standing[] {
   const { governance } = context.state
   // The rule or the restriction may have come after the proposal.
-  const restrictions = hasFeature(governance, 'rightToRead')
-    ? restrictionsAgainst(governance, change.author)
-    : []
+  const restrictions = predates(governance, 'rightToRead')
+    ? []
+    : restrictionsAgainst(governance, change.author)
   // The values of one change have stood equally long.
   const found = new Map<string, Stood>()
   const stoodForLink = (write: Written, { requiredMs, sourceIndex }: Promotion): Stood => {
@@ -201,6 +198,7 @@ function comparisons(context: ReadContext, change: ChangeRow): readonly Compared
   return all
 }
 
+/** Its exemptions are those from stages, except that a rewrite may also trim a layout here. */
 function isPromoted(
   context: ReadContext,
   body: ProposeBody,
@@ -251,7 +249,7 @@ function promotionsOf(
       .some((members) => typeof members === 'string' || members.size > 0)
     return namesakes.find(promote, path, hasMembers) !== undefined
   }
-  const withDigests = hasFeature(state.governance, 'promotedDeployments')
+  const withDigests = !predates(state.governance, 'promotedDeployments')
   loadValues(
     state,
     followed.map(({ source }) => ({ path: source })),
@@ -269,7 +267,8 @@ function promotionsOf(
 }
 
 function isOfDeployment({ governance }: State, { path, source }: Promotion): boolean {
-  return isDeployed(path) && isDeployed(source) && hasFeature(governance, 'promotedDeployments')
+  if (predates(governance, 'promotedDeployments')) return false
+  return isDeployed(path) && isDeployed(source)
 }
 
 function compareWithSources(

@@ -1,5 +1,5 @@
 /** Decides whether a write has stood: all readers have had it for a time, and its units were healthy (docs/guides/rollouts.md#promote-a-change). */
-import { clockPath, hasFeature } from '../../approval/bodies/features.js'
+import { clockPath, predates } from '../../approval/bodies/features.js'
 import type { UnitRecord } from '../../approval/unit-record.js'
 import { later } from '../../approval/forms/duration.js'
 import {
@@ -105,7 +105,7 @@ export function sourceTermsOf(
   { governance }: State,
   { paths }: ChangeRow,
 ): SourceTerms | undefined {
-  if (!hasFeature(governance, 'provenPromotions')) return undefined
+  if (predates(governance, 'provenPromotions')) return undefined
   const { policiesVersion } = governance
   const known = knownTerms.get(paths)
   if (known?.policiesVersion === policiesVersion) return known.terms

@@ -1,5 +1,5 @@
 /** A redaction withholds only what nobody needs any more (docs/reference/access-rules.md#redactions). */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { decodeDocuments } from '../../approval/documents/registry.js'
 import type { Readers } from '../../approval/documents/types.js'
 import { isOpen } from '../../approval/change-state.js'
@@ -16,7 +16,7 @@ import { isRepeated, signerBefore } from './rewrites.js'
 import { findSplits, isRollbackSplit, type Split } from './splits.js'
 
 export function redactionsIn({ governance }: State, ops: readonly Op[]): readonly Readers[] {
-  if (!hasFeature(governance, 'redactions')) return []
+  if (predates(governance, 'redactions')) return []
   const decoded = decodeDocuments(ops.filter(({ path }) => path.startsWith('/sys/readers/')))
   return (decoded.kind === 'refused' ? [] : decoded.documents).flatMap(({ kind, value }) =>
     kind === 'readers' && value !== 'deleted' && isRedaction(value) ? value : [],
@@ -57,7 +57,7 @@ export function checkNothingNeeded(context: ReadContext, ops: readonly Op[]): Re
 /** A change beneath choices holds up no redaction, so its grant may still restore redacted values. */
 export function checkRestoresNoRedacted(context: ReadContext, change: ChangeRow): Refusal | null {
   const { governance } = context.state
-  if (!hasFeature(governance, 'redactions')) return null
+  if (predates(governance, 'redactions')) return null
   const redactions = [...governance.readers.values()].filter(isRedaction)
   if (redactions.length === 0 || !isRollbackSplit(context, change, new Readership(redactions, [])))
     return null

@@ -1,5 +1,5 @@
 /** A *rewrite* writes the current values again, so that readers no longer need the change that first approved them. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { isSystemPath } from '../../approval/forms/path.js'
 import { atPath } from '../../approval/forms/path-list.js'
 import { isLayoutPath, layoutPathOf } from '../../approval/layout-path.js'
@@ -21,8 +21,9 @@ import { isRestrictedBy, restrictionsAgainst } from '../../approval/read-rights.
  * would protect them. With `partsOf`, a layout may also lose names, or take over those of the layout above it.
  */
 export function isRewrite(state: State, body: ProposeBody, partsOf?: () => Parts): boolean {
+  if (predates(state.governance, 'sameReaders')) return false
   const { kind, ops, rollback, stages, changeId } = body
-  if (!hasFeature(state.governance, 'sameReaders') || kind !== 'config') return false
+  if (kind !== 'config') return false
   // A rewrite states its plan, so the values of ordinary changes are not compared at each Tick.
   if (rollback?.plan !== (stages === undefined ? 'none' : 'inverse')) return false
   if (ops.every(({ path }) => isLayoutPath(path))) return false
@@ -44,7 +45,8 @@ export function isRewrite(state: State, body: ProposeBody, partsOf?: () => Parts
 
 /** An author who asserts that the path is missing knows that it was deleted, and makes no mistake. */
 export function isRepeatedDeletion(state: State, { asserts = [] }: ProposeBody, op: Op): boolean {
-  if (op.action !== 'delete' || !hasFeature(state.governance, 'redactions')) return false
+  if (predates(state.governance, 'redactions')) return false
+  if (op.action !== 'delete') return false
   if (atPath(asserts, op.path)?.modRevision !== 0) return false
   const revision = state.writeIndex.lastRevision(op.path) ?? 0
   return settledAt(state, op.path, revision)?.kind === 'deleted'

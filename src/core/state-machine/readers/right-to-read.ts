@@ -3,7 +3,7 @@
  * read all that before any such check runs (docs/reference/access-rules.md#answers-to-messages). Writing a path needs no such
  * right.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { asDocument } from '../../approval/documents/stored.js'
 import {
   documentsAgainst,
@@ -69,8 +69,8 @@ export function findHiddenInput(
   const schema = findHiddenBySchema(governance, restrictions, body)
   if (schema !== null || body.target === undefined) return schema
   const { changeId } = body.target
-  // An earlier layout at an open path can have restricted names. Below this level, layouts are served whole.
-  const named = hasFeature(governance, 'effects') ? pathsShownBy(body, () => parts) : []
+  // An earlier layout at an open path can have restricted names. Old levels served layouts whole.
+  const named = predates(governance, 'effects') ? [] : pathsShownBy(body, () => parts)
   const isHidden =
     findHiddenChange(context, person, changeId) !== null ||
     hidesSome(restrictions, named) ||
@@ -80,7 +80,7 @@ export function findHiddenInput(
 }
 
 function hasReplacedRedacted({ state }: ReadContext, person: Id | null, changeId: Hex16): boolean {
-  if (!hasFeature(state.governance, 'redactions')) return false
+  if (predates(state.governance, 'redactions')) return false
   const redacted = new Set(documentsAgainst(state.governance, person).flatMap(changesRedactedBy))
   const { written = [] } =
     (redacted.size > 0 && state.activationOf(state.changes.get(changeId))) || {}
@@ -91,7 +91,8 @@ function hasReplacedRedacted({ state }: ReadContext, person: Id | null, changeId
 
 /** A schema is checked against the values again at its activation, and its author may have lost the right by then. */
 export function checkSchemaAuthor({ state }: ReadContext, body: ProposeBody): Refusal | null {
-  if (!writesSchemas(body.ops) || !hasFeature(state.governance, 'authorities')) return null
+  if (predates(state.governance, 'authorities')) return null
+  if (!writesSchemas(body.ops)) return null
   const found = findHiddenBySchema(
     state.governance,
     restrictionsAgainst(state.governance, body.person),
@@ -133,9 +134,11 @@ function findHiddenBySchema(
 
 /** The document has not been validated yet. */
 function globsReadBy(document: Json, level: number): readonly unknown[] {
-  const isKnown = hasFeature(level, 'fileSchemas') && schemaDocumentAt(level)(document, '') === null
-  const folders = isKnown ? fileGlobsOf(asDocument('schema', document)) : []
-  return [...listOf(membersOf(document)['paths']), ...folders.map((glob) => `${glob}/**`)]
+  const paths = listOf(membersOf(document)['paths'])
+  if (predates(level, 'fileSchemas')) return paths
+  const isValid = schemaDocumentAt(level)(document, '') === null
+  const folders = isValid ? fileGlobsOf(asDocument('schema', document)) : []
+  return [...paths, ...folders.map((glob) => `${glob}/**`)]
 }
 
 const hidesSome = (restrictions: readonly Restriction[], paths: readonly Path[]): boolean =>

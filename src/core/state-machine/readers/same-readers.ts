@@ -2,7 +2,7 @@
  * A receipt shows a whole change, so somebody who may read only a part of it can verify none of its values. These checks
  * keep such a change from arising (docs/reference/access-rules.md#the-same-readers).
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { decodeDocuments } from '../../approval/documents/registry.js'
 import { overlay } from '../../approval/documents/transition.js'
 import { globCovers, globsOverlap, isSystemPath, parsedGlobs } from '../../approval/forms/path.js'
@@ -34,12 +34,11 @@ export function checkReaders(
   partsOf: () => Parts,
 ): Refusal | null {
   const { governance, changes } = context.state
-  if (!hasFeature(governance, 'sameReaders')) return null
+  if (predates(governance, 'sameReaders')) return null
   if (body.ops.every(({ path }) => isSystemPath(path))) {
+    if (predates(governance, 'redactions')) return checkSplitsNothing(context, body.ops)
     // The rewrites that it needs may be proposed with it. It cannot take effect before them, and is checked then.
-    const mayWait =
-      hasFeature(governance, 'redactions') &&
-      (body.dependsOn ?? []).flatMap((id) => changes.get(id) ?? []).some(isOpen)
+    const mayWait = (body.dependsOn ?? []).flatMap((id) => changes.get(id) ?? []).some(isOpen)
     return mayWait ? checkRedactable(context, body.ops) : checkSplitsNothing(context, body.ops)
   }
   // A mixed change from an earlier level must still be able to end.
@@ -122,7 +121,8 @@ export const mayAlterReaders = ({ path }: Op): boolean => /^\/sys\/(readers|peop
 /** Refuses a restriction, a scope or a redaction that newly splits a change which readers still need. */
 export function checkSplitsNothing(context: ReadContext, ops: readonly Op[]): Refusal | null {
   const { state } = context
-  if (!hasFeature(state.governance, 'sameReaders') || !ops.some(mayAlterReaders)) return null
+  if (predates(state.governance, 'sameReaders')) return null
+  if (!ops.some(mayAlterReaders)) return null
   const premature = checkRedactable(context, ops) ?? checkNothingNeeded(context, ops)
   if (premature !== null) return premature
   const [before, after] = [readershipOf(state), readershipOf(state, ops)]
@@ -141,7 +141,8 @@ export function checkSplitsNothing(context: ReadContext, ops: readonly Op[]): Re
 /** A rewrite does not hold up a restriction. So its rollback must not bring back the layout with the restricted names. */
 export function checkRewriteUndoable(context: ReadContext, change: ChangeRow): Refusal | null {
   const { governance } = context.state
-  if (!hasFeature(governance, 'sameReaders') || governance.readers.size === 0) return null
+  if (predates(governance, 'sameReaders')) return null
+  if (governance.readers.size === 0) return null
   if (!isSplitByUndoing(context, change, readershipOf(context.state)))
     return checkRestoresNoRedacted(context, change)
   const what = isUnderChoices(context.state, change) ? 'is overwritten' : 'altered no value'

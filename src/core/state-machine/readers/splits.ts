@@ -2,7 +2,7 @@
  * Finds the changes that are *split*: somebody may read a value that is still needed, but not all that its receipt
  * shows. After a rollback, a receipt also shows the changes that approved the restored values.
  */
-import { featureLevelPath, hasFeature } from '../../approval/bodies/features.js'
+import { featureLevelPath, predates } from '../../approval/bodies/features.js'
 import { isSystemPath } from '../../approval/forms/path.js'
 import { atPath } from '../../approval/forms/path-list.js'
 import { isLayoutPath } from '../../approval/layout-path.js'
@@ -165,7 +165,8 @@ function mayBeUndone(context: ReadContext, changeId: Hex16): boolean {
     )
   )
     return false
-  return !hasFeature(state.governance, 'sameReaders') || !isFinishedRewrite(state, change)
+  if (predates(state.governance, 'sameReaders')) return true
+  return !isFinishedRewrite(state, change)
 }
 
 /** Each temporary change under a write may have ended by the time that the write is undone. */
@@ -339,19 +340,30 @@ class HarmFinder {
     yield* mapInSteps(written, ({ path }) => show(path))
     const change = written.some(({ path }) => isLayoutPath(path)) && state.changes.get(changeId)
     if (!change) return shown
-    // Below level 15, a layout was served whole. At level 15, a folder's name is hidden with all its values.
     const level = levelAt(state, index)
-    if (!hasFeature(level, 'effects')) return shown
+    // A layout from below level 15 is served whole.
+    if (predates(level, 'effects')) return shown
     const body = decodeStoredRevision(reader.revision(changeId, change.revision))
     for (const [path, value] of layoutsIn(body, () => reader.parts(change))) {
       const named = pathsNamedBy(path, value)
       yield* mapInSteps(named, show)
-      for (const name of hasFeature(level, 'sameReaders') ? [] : named) {
-        if (overlapsSome(readership.documents, `${name}/**`))
-          show(yield* this.#valueBehind(name, index, readership))
-      }
+      if (predates(level, 'sameReaders'))
+        yield* this.#showValuesBehind(named, index, readership, show)
     }
     return shown
+  }
+
+  /** In a layout from level 15, a folder's name is hidden with all its values. */
+  *#showValuesBehind(
+    names: readonly Path[],
+    index: Revision,
+    readership: Readership,
+    show: (path: Path) => void,
+  ): Steps<void> {
+    for (const name of names) {
+      if (overlapsSome(readership.documents, `${name}/**`))
+        show(yield* this.#valueBehind(name, index, readership))
+    }
   }
 
   /** Returns a value below the folder if, at this index, it had only values with fewer readers. Otherwise the folder. */

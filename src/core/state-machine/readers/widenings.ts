@@ -7,7 +7,7 @@ import {
   type PassedRestrictions,
   type Widening,
 } from '../../approval/access.js'
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { decodeDocuments, type GovernedDocument } from '../../approval/documents/registry.js'
 import type { Op } from '../../approval/types.js'
 import { caches } from '../../../base/caches.js'
@@ -37,6 +37,6 @@ export function widenedByUndoing({ governance }: State, ops: readonly Op[]): rea
 
 export function findPassedRestrictions(state: State, ops: readonly Op[]): PassedRestrictions {
   const { governance } = state
-  const isGuarded = governance.readers.size > 0 && hasFeature(governance, 'accessEffects')
-  return passedRestrictionsOf(isGuarded ? widenedBy(state, ops) : [])
+  if (predates(governance, 'accessEffects')) return passedRestrictionsOf([])
+  return passedRestrictionsOf(governance.readers.size > 0 ? widenedBy(state, ops) : [])
 }

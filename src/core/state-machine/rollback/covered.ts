@@ -1,5 +1,5 @@
 /** The writes that the approval of an active change still covers now. authority.ts checks who asks for them. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { kindWritten } from '../../approval/documents/registry.js'
 import { later } from '../../approval/forms/duration.js'
 import { atPath, namePaths } from '../../approval/forms/path-list.js'
@@ -52,18 +52,27 @@ export function findRollback(context: ReadContext, change: ChangeRow): CoveredBy
   const { activation, grant } = found
   const undoing = findUndoing(context, change, activation, grant)
   if (undoing.kind === 'refused') return undoing
+  const obstacle = undoingObstacle(context, change, grant, undoing.writes)
+  return obstacle === null ? { ...undoing, activation, grant } : refuse(obstacle)
+}
+
+function undoingObstacle(
+  context: ReadContext,
+  change: ChangeRow,
+  grant: Grant,
+  writes: readonly Write[],
+): Refusal | null {
+  if (predates(context.state.governance, 'authorities')) return null
   const own = kindWritten(change)
-  if (hasFeature(context.state.governance, 'authorities') && own !== 'freeze') {
-    const kinds: ChangeKind[] = grant.plan === 'ops' ? ['rollback', own] : ['rollback']
-    const ops = undoing.writes.map(({ op }) => op)
-    const obstacle =
-      checkRestoresNoAccess(context, change, ops) ??
-      checkRewriteUndoable(context, change) ??
-      freezeObstacle(context, change, { kinds, ops }) ??
-      checkNoDependents(context.state, change)
-    if (obstacle !== null) return refuse(obstacle)
-  }
-  return { ...undoing, activation, grant }
+  if (own === 'freeze') return null
+  const kinds: ChangeKind[] = grant.plan === 'ops' ? ['rollback', own] : ['rollback']
+  const ops = writes.map(({ op }) => op)
+  return (
+    checkRestoresNoAccess(context, change, ops) ??
+    checkRewriteUndoable(context, change) ??
+    freezeObstacle(context, change, { kinds, ops }) ??
+    checkNoDependents(context.state, change)
+  )
 }
 
 /** The end of an unfinished rollout at a restore, whose signers sign the resulting state, or before a lapse. */

@@ -2,7 +2,7 @@
  * Applies a detector's report that blames a change for a bad signal. Once enough nodes agree, the change's pre-approved
  * rollback runs. The rules may also let detectors freeze the rules' paths until people intervene.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import type { Person } from '../../approval/documents/types.js'
 import { durationMs, later } from '../../approval/forms/duration.js'
 import { unitReportsTrigger } from '../../approval/stages.js'
@@ -54,10 +54,7 @@ export function takeDetection(
   const touched = markUpdated(context, change)
   const by = agreedBy(context, changeId, { grant: found.grant, report: row })
   if (by !== null && covered.kind === 'covered') act(context, action, touched, by)
-  // No node suspends anything alone, unless it is the only one.
-  const blaming = new Set(counting(context, changeId).map((one) => one.node))
-  if (blaming.size >= Math.min(2, votersOf(state.governance.nodes()).length))
-    suspendOver(context, change, 'incident')
+  if (predates(state.governance, 'ownSuspensions')) suspendIfBlamed(context, change)
   const now = state.changes.get(changeId)
   const result: Accepted = { ...row.result, ...(now && { state: now.state }) }
   state.detections.put(entryOfChangeRowId(changeId, index), { ...row, result })
@@ -207,6 +204,13 @@ export function isAutomationOn({ state }: Pick<ReadContext, 'state'>): boolean {
 
 function sourcesOf({ state }: ReadContext, signal: Id): readonly Id[] {
   // A signal of the same name must not keep failed units from rolling a change back.
-  if (signal === unitReportsTrigger && hasFeature(state.governance, 'unitReports')) return []
+  if (signal === unitReportsTrigger && !predates(state.governance, 'unitReports')) return []
   return state.governance.signals.get(signal)?.sources.map(({ id }) => id) ?? []
+}
+
+/** Below feature level 17, detectors suspended standing approvals. No node did that alone, unless it was the only one. */
+function suspendIfBlamed(context: ApplyContext, change: ChangeRow): void {
+  const blaming = new Set(counting(context, change.changeId).map((one) => one.node))
+  if (blaming.size >= Math.min(2, votersOf(context.state.governance.nodes()).length))
+    suspendOver(context, change, 'incident')
 }

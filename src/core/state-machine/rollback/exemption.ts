@@ -1,5 +1,5 @@
 /** Finds the changes that only go back to what all readers have had, and so need neither stages nor a promotion. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { isRestrictedBy, restrictionsAgainst } from '../../approval/read-rights.js'
 import type { Op, Path, ProposeBody } from '../../approval/types.js'
 import type { Activation } from '../events.js'
@@ -7,19 +7,15 @@ import { positionOf } from '../readers/rewrites.js'
 import { isUnderReview } from '../state/change-index.js'
 import { isSame, contentAfter, type Parts, contentAt } from '../state/config-tree.js'
 import { inOwnSlice, loadHistory } from '../state/large-change.js'
-import { writeRowId } from '../state/records.js'
+import { writeRowId, type ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { findUnfinishedBefore, findUnratifiedBefore, findTemporaryBefore } from './rests-on.js'
 
 export function onlyGoesBack(state: State, body: ProposeBody, partsOf: () => Parts): boolean {
   const change = body.target && state.changes.get(body.target.changeId)
+  if (predates(state.governance, 'lateRollbacks')) return isStillWatched(state, change)
   // `checkTarget` refuses a rollback that is not exact, or whose values never reached all readers.
-  if (hasFeature(state.governance, 'lateRollbacks')) {
-    return change !== undefined || undoesRollback(state, body, partsOf)
-  }
-  if (change === undefined) return false
-  if (isUnderReview(change)) return true
-  return change.bake !== undefined && state.logTime < (change.bake.until ?? Infinity)
+  return change !== undefined || undoesRollback(state, body, partsOf)
 }
 
 /**
@@ -59,4 +55,11 @@ function findLastRollback(state: State, path: Path): Activation | undefined {
   const last = write && state.activations.get(positionOf(state, write))
   const isProposed = state.changes.get(last?.changeId ?? '')?.kind === 'rollback'
   return isProposed || last?.mode === 'rollback' ? last : undefined
+}
+
+/** Below feature level 16, a rollback was exempt only during the review or the bake of its target. */
+function isStillWatched(state: State, target: ChangeRow | undefined): boolean {
+  if (target === undefined) return false
+  if (isUnderReview(target)) return true
+  return target.bake !== undefined && state.logTime < (target.bake.until ?? Infinity)
 }

@@ -1,5 +1,5 @@
 /** The grant (the pre-approved rollback) of an active change: whether it still holds, and who can use it. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { later } from '../../approval/forms/duration.js'
 import { isMember, isActiveHuman } from '../../approval/governed.js'
 import { decideGrantByPath } from '../../approval/rules/terms.js'
@@ -43,7 +43,8 @@ export function grantInForce({ state }: ReadContext, change: ChangeRow): FoundGr
 export function usableGrant(context: ReadContext, change: ChangeRow): FoundGrant {
   const { state, reader } = context
   const found = grantInForce(context, change)
-  if (found.kind === 'refused' || !hasFeature(state.governance, 'authorities')) return found
+  if (predates(state.governance, 'authorities')) return found
+  if (found.kind === 'refused') return found
   const signed = found.grant
   const now = inOwnSlice(state, `usable grant of ${change.changeId}`, change.paths, () =>
     decideGrantByPath(reader.binding(change), reader.body(change), signed.stays),

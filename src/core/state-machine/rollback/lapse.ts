@@ -1,5 +1,5 @@
 /** The end of an emergency that was not ratified in time. No freeze stops it, or it would outlast its approval. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import type { Path } from '../../approval/types.js'
 import { refusal } from '../../../base/errors.js'
 import { invariant } from '../../../base/invariant.js'
@@ -25,10 +25,7 @@ import {
   withWhatTheyRestOn,
 } from './rests-on.js'
 
-/**
- * Restores each path that still holds the emergency's value, and refuses only if there is none. Below feature level 16,
- * it restores all paths or none.
- */
+/** Restores each path that still holds the emergency's value, and refuses only if there is none. */
 export function findLapse(context: ReadContext, change: ChangeRow): Covered {
   const { state } = context
   const activation = state.activationOf(change)
@@ -42,14 +39,24 @@ export function findLapse(context: ReadContext, change: ChangeRow): Covered {
     return refuse(refusal('ROLLBACK_CONFLICT', message))
   }
   loadHistory(state, change)
-  const oneWay = oneWayAmong(state, change.paths)
   const restored = withWhatTheyRestOn(state, activation, restoredByLapse(state, activation))
-  if (hasFeature(state.governance, 'lapseByPath')) {
-    const resting = restored.filter(({ op }) => stillRestsOn(state, activation, op.path))
-    const left = findRuledOut(state, change, resting)
-    const writes = resting.filter(({ op }) => !left.has(op.path))
-    if (writes.length > 0) return { kind: 'covered', writes: withoutIdleDeletions(state, writes) }
-  }
+  if (predates(state.governance, 'lapseByPath'))
+    return coverAllOrNone(context, change, activation, restored)
+  const resting = restored.filter(({ op }) => stillRestsOn(state, activation, op.path))
+  const left = findRuledOut(state, change, resting)
+  const writes = resting.filter(({ op }) => !left.has(op.path))
+  if (writes.length > 0) return { kind: 'covered', writes: withoutIdleDeletions(state, writes) }
+  return coverAllOrNone(context, change, activation, restored)
+}
+
+/** Says why no path can go back. Below feature level 16, it decided every lapse. */
+function coverAllOrNone(
+  context: ReadContext,
+  change: ChangeRow,
+  activation: Activation,
+  restored: readonly Write[],
+): Covered {
+  const oneWay = oneWayAmong(context.state, change.paths)
   if (oneWay.length === 0) return coverRestored(context, change, activation, restored)
   const message = machineText.oneWay({ list: oneWay.join(', ') })
   return refuse(refusal('ROLLBACK_CONFLICT', message, { paths: oneWay }))
@@ -85,9 +92,10 @@ export function findLeftByLapse({ state }: ReadContext, change: ChangeRow): read
  * unfinished rollout would let two people set a value for good.
  */
 function restoredByLapse(state: State, activation: Activation): readonly Write[] {
-  const maySkip = hasFeature(state.governance, 'authorities')
   return activation.written.map((own) => {
-    const staged = maySkip ? findUnfinishedBefore(state, activation, own.path) : undefined
+    const staged = predates(state.governance, 'authorities')
+      ? undefined
+      : findUnfinishedBefore(state, activation, own.path)
     const { path, previousModRevision } = staged ?? own
     const content = contentAt(state, path, previousModRevision)
     return { op: restoringOp(path, content), content, ...(staged && { skips: staged.modRevision }) }
@@ -99,8 +107,9 @@ export function findUnsettledOver(
   state: State,
   { changeId, paths }: ChangeRow,
 ): readonly ChangeRow[] {
+  if (predates(state.governance, 'lapseByPath')) return []
   const found = new Map<string, ChangeRow>()
-  for (const path of hasFeature(state.governance, 'lapseByPath') ? paths : []) {
+  for (const path of paths) {
     const [top, ...under] = unsettledBefore(state, path, Infinity)
     if (top?.state === 'ACTIVE' && under.some((one) => one.changeId === changeId))
       found.set(top.changeId, top)

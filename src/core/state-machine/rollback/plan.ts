@@ -2,7 +2,7 @@
  * The grant of a change: a rollback that its approvers signed together with it. The values to restore are not stored
  * twice. The history has the previous values, and the signed revision has those of the change's own plan.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { decodeDocuments, kindWritten } from '../../approval/documents/registry.js'
 import { atPath, namePaths } from '../../approval/forms/path-list.js'
 import { isSystemPath } from '../../approval/forms/path.js'
@@ -13,6 +13,7 @@ import {
   decideGrantByPath,
   isAbortOnly,
   type WhyNoGrant,
+  type GrantVerdict,
 } from '../../approval/rules/terms.js'
 import type { Path, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
@@ -73,7 +74,7 @@ function grantFor(context: ReadContext, body: ProposeBody, binding: BindingRules
   const { state } = context
   const { kind } = body
   const paths = body.ops.map(({ path }) => path)
-  if (!hasFeature(state.governance, 'rollback')) return { kind: 'none', why: 'level' }
+  if (predates(state.governance, 'rollback')) return { kind: 'none', why: 'level' }
   if (kindWritten({ kind, paths }) === 'node') return { kind: 'none', why: 'node' }
   const isRetired = retiresSecret(state, body)
   if (isRetired && body.stages === undefined) return { kind: 'none', why: 'secret' }
@@ -91,16 +92,15 @@ function grantFor(context: ReadContext, body: ProposeBody, binding: BindingRules
   if (stays.length === paths.length) {
     return { kind: 'none', why: revoked.length > 0 ? 'revocation' : 'one-way' }
   }
-  const isByPath = hasFeature(state.governance, 'authorities')
-  if (isByPath && (kind === 'emergency' || body.lasts !== undefined) && stays.length > 0)
-    return { kind: 'none', why: 'paths' }
-  const granted = isByPath ? decideGrantByPath(binding, body, stays) : verdict
+  const granted = predates(state.governance, 'authorities')
+    ? verdict
+    : grantByPath(binding, body, stays)
   if (granted.kind === 'none') return granted
   // Rolling back only the other paths could leave a user with another's password.
   const isResealed = sealsForNewKey(state, body)
   if (isResealed && body.stages === undefined) return { kind: 'none', why: 'revocation' }
   const endsWithStages =
-    isResealed || isRetired || (hasFeature(state.governance, 'rotations') && isAbortOnly(body))
+    isResealed || isRetired || (isAbortOnly(body) && !predates(state.governance, 'rotations'))
   return {
     kind: 'granted',
     grant: {
@@ -110,6 +110,17 @@ function grantFor(context: ReadContext, body: ProposeBody, binding: BindingRules
       stays,
     },
   }
+}
+
+/** An emergency or a temporary change goes back whole, or not at all. */
+function grantByPath(
+  binding: BindingRules,
+  body: ProposeBody,
+  stays: readonly Path[],
+): GrantVerdict {
+  const mayEnd = body.kind === 'emergency' || body.lasts !== undefined
+  if (mayEnd && stays.length > 0) return { kind: 'none', why: 'paths' }
+  return decideGrantByPath(binding, body, stays)
 }
 
 /**
@@ -122,8 +133,9 @@ export function checkPlan(
   parts: Parts,
 ): Refusal | null {
   const { featureLevel } = context.state.governance
+  if (predates(featureLevel, 'safeguards')) return null
   const ops = rollback?.ops
-  if (ops === undefined || !hasFeature(featureLevel, 'safeguards')) return null
+  if (ops === undefined) return null
   // A rollback may need fewer approvals than other changes, so it must not introduce new values through a plan.
   if (kind === 'rollback') {
     const message = 'A rollback cannot have a plan with values of its own.'
@@ -170,23 +182,33 @@ export function checkStaged(
   binding: BindingRules,
 ): Refusal | null {
   if (body.stages === undefined) return null
-  // A rollout can last for any time, and its rollback with it. That is safe only for the previous values.
-  const hasOpenPlan = body.stages.length > 1 && body.rollback?.ops !== undefined
-  if (hasOpenPlan && hasFeature(context.state.governance, 'authorities')) {
-    const message =
-      'The rollback of a change with stages must restore the previous values. Leave out the rollback plan.'
-    return refusal('BODY_INVALID', message, { field: 'rollback.plan' })
-  }
-  if (body.rollback?.plan === 'none' && hasFeature(context.state.governance, 'rotations')) {
-    const message = `A change with stages can always be aborted. To end its rollback when the last stage begins, sign ${canonicalText(abortOnlyPlan)}.`
-    return refusal('BODY_INVALID', message, { field: 'rollback.plan' })
-  }
+  const fault = checkStagedPlanRestores(context.state, body) ?? checkAbortable(context.state, body)
+  if (fault !== null) return fault
   const found = grantFor(context, body, binding)
   if (found.kind === 'none') return cannotStage(whyNot[found.why])
   const stays = [...found.grant.stays, ...deletedTwice(body)]
   return stays.length === 0
     ? null
     : cannotStage(machineText.stagePathsStay({ list: stays.join(', ') }))
+}
+
+/** A rollout can last for any time, and its rollback with it. That is safe only for the previous values. */
+function checkStagedPlanRestores(
+  { governance }: State,
+  { stages = [], rollback }: ProposeBody,
+): Refusal | null {
+  if (predates(governance, 'authorities')) return null
+  if (stages.length <= 1 || rollback?.ops === undefined) return null
+  const message =
+    'The rollback of a change with stages must restore the previous values. Leave out the rollback plan.'
+  return refusal('BODY_INVALID', message, { field: 'rollback.plan' })
+}
+
+function checkAbortable({ governance }: State, { rollback }: ProposeBody): Refusal | null {
+  if (predates(governance, 'rotations')) return null
+  if (rollback?.plan !== 'none') return null
+  const message = `A change with stages can always be aborted. To end its rollback when the last stage begins, sign ${canonicalText(abortOnlyPlan)}.`
+  return refusal('BODY_INVALID', message, { field: 'rollback.plan' })
 }
 
 /** If both the change and its rollback delete a path, some readers lose it and the others are never notified. */
@@ -289,13 +311,7 @@ export function checkTarget(
   }
   if (overwritten.length > 0) return conflict(state, overwritten)
   const oneWay = oneWayAmong(state, [...left.keys()])
-  const stays = hasFeature(state.governance, 'safeguards')
-    ? [
-        ...(activation.grant?.stays ?? []),
-        ...overwrittenPaths(state, change),
-        ...sparedPaths(state, change),
-      ]
-    : []
+  const stays = pathsThatMayStay(state, change, activation)
   for (const { path, modRevision, previousModRevision } of left.values()) {
     const now = state.entries.get(path)?.content
     const mustGo = mustBeWhole(state, change) && stillRestsOn(state, activation, path)
@@ -305,11 +321,20 @@ export function checkTarget(
       (findTemporaryBefore(state, path, Infinity)?.changeId ?? changeId) === changeId
     if (isLasting && isSame(now, contentAt(state, path, previousModRevision))) continue
     // All settings of a file share its layout, so a later import of other settings must not block the rollback.
-    const mayStay = isLayoutPath(path) && hasFeature(state.governance, 'lateRollbacks')
+    const mayStay = isLayoutPath(path) && !predates(state.governance, 'lateRollbacks')
     if (mayStay && !isSame(now, contentAt(state, path, modRevision))) continue
     return notInverse(machineText.pathLeftOut, path)
   }
   return null
+}
+
+function pathsThatMayStay(state: State, change: ChangeRow, { grant }: Activation): readonly Path[] {
+  if (predates(state.governance, 'safeguards')) return []
+  return [
+    ...(grant?.stays ?? []),
+    ...overwrittenPaths(state, change),
+    ...sparedPaths(state, change),
+  ]
 }
 
 function checkNotUndone(
@@ -333,7 +358,8 @@ function checkNotEnded(writes: readonly Write[]): Refusal | null {
 
 /** A rollback closes an emergency or a temporary change. What it left behind would then stay, which nobody has approved. */
 export function mustBeWhole({ governance }: State, change: ChangeRow): boolean {
-  return (isUnderReview(change) || isTemporary(change)) && hasFeature(governance, 'authorities')
+  if (predates(governance, 'authorities')) return false
+  return isUnderReview(change) || isTemporary(change)
 }
 
 function conflict(state: State, paths: readonly Path[]): Refusal {

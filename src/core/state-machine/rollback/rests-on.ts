@@ -2,7 +2,7 @@
  * What a value rests on. A rollback brings an earlier value back, and must not give it more than it had: neither more
  * readers than its stages reached, nor more time than a temporary change or an unratified emergency has.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import type { Path, Hex16, Revision } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
 import { machineText, blockedText } from '../../../base/refusals/machine-texts.js'
@@ -56,7 +56,7 @@ export function findTemporaryBefore(
   path: Path,
   index: Revision,
 ): Temporary | undefined {
-  if (!hasFeature(state.governance, 'temporaryChanges')) return undefined
+  if (predates(state.governance, 'temporaryChanges')) return undefined
   const write = writeBefore(state, path, index)
   const change = write && state.changes.get(write.restsOn ?? write.changeId)
   if (write === undefined || change?.end === undefined) return undefined
@@ -81,7 +81,7 @@ export function withWhatTheyRestOn(
   writes: readonly Write[],
   { mustEnd = false } = {},
 ): readonly Write[] {
-  if (!hasFeature(state.governance, 'authorities')) return writes
+  if (predates(state.governance, 'authorities')) return writes
   return writes.map((first) => {
     const write = skipEnded(state, first, first.skips ?? undone.index, mustEnd)
     const [path, below] = [write.op.path, write.skips ?? undone.index]
@@ -123,8 +123,8 @@ export function findUnfinishedBefore(
   path: Path,
 ): WriteRow | undefined {
   const write = writeBefore(state, path, index)
-  // Below feature level 15, a deletion was overlooked.
-  if (write?.content.kind === 'deleted' && !hasFeature(state.governance, 'authorities'))
+  // Old levels overlooked a deletion.
+  if (predates(state.governance, 'authorities') && write?.content.kind === 'deleted')
     return undefined
   const writer = write && state.changes.get(write.changeId)
   return isUnfinished(writer) && writer.rollout.moves[0]?.index === write?.modRevision
@@ -151,7 +151,7 @@ export function findLapsedUnder(
   path: Path,
   emergency: ChangeRow,
 ): ChangeRow | undefined {
-  if (!hasFeature(state.governance, 'lapseByPath')) return undefined
+  if (predates(state.governance, 'lapseByPath')) return undefined
   const under = unsettledBefore(state, path, state.activationOf(emergency)?.index ?? 0)
   const lapsed = [...under].find(
     ({ review, closed }) => review !== undefined && closed !== undefined,
@@ -172,8 +172,8 @@ export function retryLapse({ changes }: State, changeId: Hex16, index: Revision)
 
 /** An overdue emergency waits for a rollout over its paths only while that goes on. */
 export function retryLapsesUnder(state: State, { paths, rollout }: Staged, index: Revision): void {
-  if (state.changeIndex.underReview.size === 0 || !hasFeature(state.governance, 'lapseByPath'))
-    return
+  if (predates(state.governance, 'lapseByPath')) return
+  if (state.changeIndex.underReview.size === 0) return
   for (const path of paths) {
     const emergency = findUnratifiedBefore(state, path, rollout.moves[0]?.index ?? 0)
     if (emergency !== undefined && isUnderReview(emergency))
@@ -248,8 +248,9 @@ function findHolderBefore(state: State, path: Path, index: Revision): ChangeRow 
  * neither the change's own value nor another use of its standing approval, or one person could protect a harmful value.
  */
 export function sparedPaths(state: State, change: ChangeRow): readonly Path[] {
+  if (predates(state.governance, 'sparedChoices')) return []
   const activation = state.activationOf(change)
-  if (activation === undefined || !hasFeature(state.governance, 'sparedChoices')) return []
+  if (activation === undefined) return []
   return change.paths.filter((path) => {
     if (stillRestsOn(state, activation, path) || !isOnlyChosenSince(state, activation, path))
       return false
@@ -266,7 +267,7 @@ export function findUndoneUnderChoice(
   path: Path,
   index: Revision,
 ): ChangeRow | undefined {
-  if (!hasFeature(state.governance, 'sparedChoices')) return undefined
+  if (predates(state.governance, 'sparedChoices')) return undefined
   const over = state.changes.get(state.writes.get(writeRowId(path, index))?.changeId ?? '')
   const under = over?.isChoice && findHolderBefore(state, path, index)
   if (under?.closed === undefined || under.closed.index < index) return undefined
@@ -294,9 +295,10 @@ export function checkPreviousRolledOut(
 
 /** Refuses to go on with a rollout from which a lapse has taken a path, because nobody has approved the rest alone. */
 export function checkNotSkipped(state: State, { paths, rollout }: Staged): Refusal | null {
+  if (predates(state.governance, 'authorities')) return null
   const index = rollout.moves[0]?.index ?? 0
   // An emergency pauses the rollout, so one that was never paused need not be searched.
-  if (rollout.wordsFrom === index || !hasFeature(state.governance, 'authorities')) return null
+  if (rollout.wordsFrom === index) return null
   for (const path of paths) {
     for (const revision of state.writeIndex.revisionsBefore(path)) {
       if (revision <= index) break

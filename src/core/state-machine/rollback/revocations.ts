@@ -1,5 +1,5 @@
 /** One person can often use a grant. So it never approves a deployment, and never gives back rights or access. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { isDeploymentPath } from '../../approval/deployment-path.js'
 import { isSystemPath } from '../../approval/forms/path.js'
 import { whoLosesRights } from '../../approval/rules/lost-rights.js'
@@ -15,18 +15,18 @@ import { writeRowId, type ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { isStandingPath } from '../../approval/standing-path.js'
 
-/** Returns the paths that a grant leaves alone from feature level 11 on. */
+/** Returns the paths that a grant leaves alone. */
 export function findRevocations(
   context: ReadContext,
   { kind, ops, base, rollback }: ProposeBody,
 ): Path[] {
   const { state } = context
   const { governance } = state
-  if (!hasFeature(governance, 'safeguards')) return []
+  if (predates(governance, 'safeguards')) return []
   const rewritten =
     rollback?.ops?.filter(({ action }) => action === 'put') ??
     base.filter(({ modRevision }) => modRevision > 0)
-  const narrowed = hasFeature(governance, 'accessEffects') ? widenedByUndoing(state, ops) : []
+  const narrowed = predates(governance, 'accessEffects') ? [] : widenedByUndoing(state, ops)
   return [
     ...rewritten.filter(({ path }) => isDeploymentPath(path)),
     ...ops.filter(({ path }) => isStandingPath(path)),
@@ -49,7 +49,7 @@ export function checkRestoresNoAccess(
     grantsRights(state, op.path) && weakens(context, { kind, ops: [op] })
   const path =
     ops.find(isLooser)?.path ??
-    (hasFeature(state.governance, 'accessEffects') ? findWidened(state, change, ops) : undefined)
+    (predates(state.governance, 'accessEffects') ? undefined : findWidened(state, change, ops))
   if (path === undefined) return null
   const message = `A rollback would restore access that the change took away at ${path}.`
   return refusal('NO_GRANT', message, { changeId })
@@ -66,7 +66,8 @@ export const isForRetiredKey = (state: State, op: Op): boolean =>
 
 /** Reports whether the change seals a secret again because its service has another identity now. */
 export function sealsForNewKey(state: State, { ops, base, rollback }: ProposeBody): boolean {
-  if (!hasFeature(state.governance, 'accessEffects') || rollback?.ops !== undefined) return false
+  if (predates(state.governance, 'accessEffects')) return false
+  if (rollback?.ops !== undefined) return false
   return ops.some((op, at) => {
     if (!('sealed' in op)) return false
     const old = state.writes.get(writeRowId(op.path, base[at]?.modRevision ?? 0))?.content
@@ -80,8 +81,8 @@ export function withTwoForPolicies(
   paths: readonly Path[],
   by: readonly GrantRule[],
 ): readonly GrantRule[] {
-  const isOfPolicy = paths.some((path) => path.startsWith('/sys/policies/'))
-  if (!isOfPolicy || !hasFeature(governance, 'accessEffects')) return by
+  if (predates(governance, 'accessEffects')) return by
+  if (!paths.some((path) => path.startsWith('/sys/policies/'))) return by
   return by.map((one) => ({
     ...one,
     lines: one.lines.map((line) => ({ ...line, count: Math.max(line.count, 2) })),
@@ -93,5 +94,6 @@ function grantsRights({ governance }: State, path: Path): boolean {
   if (!isSystemPath(path)) return false
   const [, , folder, name = ''] = path.split('/')
   if (folder !== 'people') return folder === 'readers' || folder === 'federation'
-  return hasFeature(governance, 'accessEffects') || governance.person(name)?.kind === 'agent'
+  if (predates(governance, 'accessEffects')) return governance.person(name)?.kind === 'agent'
+  return true
 }

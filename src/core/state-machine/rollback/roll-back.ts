@@ -1,5 +1,5 @@
 /** Carries a rollback out, and takes people's requests for one. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { whoLosesRights } from '../../approval/rules/lost-rights.js'
 import type { ActionBody, Id } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
@@ -75,7 +75,7 @@ function checkOwnRemoval(
   person: Id,
 ): Refusal | null {
   const { governance, changeIndex, changes } = state
-  if (!hasFeature(governance, 'safeguards')) return null
+  if (predates(governance, 'safeguards')) return null
   const removal = [...changeIndex.openOn(change.paths)].sort(compareCodeUnits).find((id) => {
     const open = changes.get(id)
     return (

@@ -2,7 +2,7 @@
  * The parts of a retirement or a rename are proposed together, before the first has taken effect. A part is therefore
  * checked against the services as its dependencies leave them. Those are active before it is.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { partOf } from '../../approval/change-parts.js'
 import { isOpen } from '../../approval/change-state.js'
 import type { GovernedDocument } from '../../approval/documents/registry.js'
@@ -22,7 +22,8 @@ function findDocuments(
   { dependsOn }: Dependent,
   folder: string,
 ): readonly unknown[] {
-  if (dependsOn === undefined || !hasFeature(state.governance, 'serviceMoves')) return []
+  if (predates(state.governance, 'serviceMoves')) return []
+  if (dependsOn === undefined) return []
   return dependsOn.flatMap((id) => {
     const change = state.changes.get(id)
     if (change?.kind !== 'identity' || !(isOpen(change) || change.state === 'ACTIVE')) return []

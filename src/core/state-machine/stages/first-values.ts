@@ -1,5 +1,5 @@
 /** Recognises the first values of a service. It cannot run without them, so stages and rollbacks protect nothing. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { flattenPath } from '../../approval/forms/flat-name.js'
 import { globsOverlap, parsedGlobs } from '../../approval/forms/path.js'
 import { isLayoutPath, layoutPathOf } from '../../approval/layout-path.js'
@@ -35,7 +35,7 @@ export function findNewFolder(
     if (prefix === undefined || person.status !== 'active') continue
     if (scope.some((one) => wasWritten(state, one, index))) continue
     if (hasOtherReader(state, new Set([person.id]), prefix)) continue
-    if (!hasFeature(state.governance, 'unreadFirstValues')) return prefix
+    if (predates(state.governance, 'unreadFirstValues')) return prefix
     return hasNeighbour(state, prefix, paths, index) ? undefined : prefix
   }
   return undefined

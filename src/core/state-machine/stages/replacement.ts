@@ -2,7 +2,7 @@
  * A replacement takes the place of a rollout. It writes all paths of that rollout, and its signed base is the values from
  * before it. So the rollout's rollback leads to exactly the state that the replacement's approvers saw.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { atPath } from '../../approval/forms/path-list.js'
 import { replacedBy } from '../../approval/replaced-change.js'
 import type { Hex16, Path, ProposeBody, Revision } from '../../approval/types.js'
@@ -17,7 +17,7 @@ import { type ChangeRow, writeRowId } from '../state/records.js'
 import type { State } from '../state/state.js'
 
 function replacedId({ governance }: State, body: ProposeBody): Hex16 | undefined {
-  return hasFeature(governance, 'replacements') ? replacedBy(body) : undefined
+  return predates(governance, 'replacements') ? undefined : replacedBy(body)
 }
 
 export function findReplaced(state: State, body: ProposeBody): ChangeRow | undefined {

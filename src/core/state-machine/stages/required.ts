@@ -1,5 +1,5 @@
 /** Holds a change to the stages that its rules require, when it is proposed and again before it is activated. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import type { EffectiveRule } from '../../approval/documents/types.js'
 import { durationMs, durationText } from '../../approval/forms/duration.js'
 import { limits } from '../../approval/limits.js'
@@ -26,16 +26,6 @@ import { skipsAsUnread } from './unread-paths.js'
 import { isRewrite } from '../readers/rewrites.js'
 import { findExtended } from '../temporary/extension.js'
 import { isServiceMove } from '../services/unread.js'
-
-/** Returns when the bake of a proposed rollback's target ends, and below feature level 16 the exemption with it. */
-export function exemptUntil({ state, reader }: ReadContext, change: ChangeRow): Ms | undefined {
-  if (hasFeature(state.governance, 'lateRollbacks')) return undefined
-  const { target } = reader.body(change)
-  const isBound = reader
-    .binding(change)
-    .rules.some(({ rule }) => asksForStages(rule) || rule.promote !== undefined)
-  return target && isBound ? state.changes.get(target.changeId)?.bake?.until : undefined
-}
 
 /** While the risk report is awaited, only the stages of the lowest tier are certain. */
 export function stagesObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
@@ -132,12 +122,21 @@ function whyRollbackIsWeak(
 ): string | undefined {
   const { rollback } = body
   if (rollback === undefined) return undefined
-  if (hasFeature(governance, 'rotations') && isAbortOnly(body)) return undefined
-  // `checkStaged` says what to sign instead.
-  if (hasFeature(governance, 'rotations') && rollback.plan === 'none') return undefined
+  // For the plan `none`, `checkStaged` says what to sign instead.
+  const givesUpRollback = isAbortOnly(body) || rollback.plan === 'none'
+  if (givesUpRollback && !predates(governance, 'rotations')) return undefined
   if (rollback.plan !== 'inverse') {
     return 'Its rollback must restore the previous values: leave out the rollback plan.'
   }
   if (rollback.until === undefined || durationMs(rollback.until) >= terms.bakeMs) return undefined
   return `Its rollback must last for the whole bake time of ${durationText(terms.bakeMs)}, not ${rollback.until}.`
+}
+
+/** Only for levels below 16, where a proposed rollback is exempt until the bake of its target ends. */
+export function exemptUntil({ state, reader }: ReadContext, change: ChangeRow): Ms | undefined {
+  const { target } = reader.body(change)
+  const isBound = reader
+    .binding(change)
+    .rules.some(({ rule }) => asksForStages(rule) || rule.promote !== undefined)
+  return target && isBound ? state.changes.get(target.changeId)?.bake?.until : undefined
 }

@@ -2,7 +2,7 @@
  * Gives a rollout the seed from which the positions of its units follow. People can try out ids and signatures offline,
  * and can aim an activation at a log index or a millisecond. They cannot foresee the nodes' signatures in a Tick.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import type { Hex32 } from '../../approval/types.js'
 import type { Envelope } from '../../signing/envelope.js'
 import { sha256Hex, sha256OfText } from '../../signing/hash.js'
@@ -14,7 +14,7 @@ const drawRowId = 'latest'
 
 /** The write gives the Tick a leaf in the audit log, which a replay needs. So it is made only while a rollout may begin. */
 export function drawFromStamps({ state, reader }: ApplyContext, stamps: readonly Envelope[]): void {
-  if (!hasFeature(state.governance, 'seededRollouts')) return
+  if (predates(state.governance, 'seededRollouts')) return
   const isNeeded = [...state.changeIndex.open].some((changeId) => {
     const change = state.changes.get(changeId)
     return change?.kind === 'config' && reader.body(change).stages !== undefined
@@ -26,7 +26,7 @@ export function drawFromStamps({ state, reader }: ApplyContext, stamps: readonly
 
 /** The index of the proposal tells two rollouts of one Tick apart. That of the activation could be chosen afterwards. */
 export function seedOfRollout(state: State, { openedIndex }: ChangeRow): Hex32 | undefined {
-  if (!hasFeature(state.governance, 'seededRollouts')) return undefined
+  if (predates(state.governance, 'seededRollouts')) return undefined
   const { digest = 'none' } = state.draws.get(drawRowId) ?? {}
   return sha256OfText(`${digest} ${state.logTime} ${openedIndex}`)
 }

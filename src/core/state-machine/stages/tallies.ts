@@ -1,5 +1,5 @@
 /** Decides which tallies (the nodes' summaries of unit reports) count, and what a majority of the voters says. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { durationMs, later } from '../../approval/forms/duration.js'
 import { limits } from '../../approval/limits.js'
 import type { Id, Ms, Selection } from '../../approval/types.js'
@@ -61,8 +61,8 @@ export function hasTimeLeft({ logTime }: State, { rollout }: Staged): boolean {
 
 /** Reports whether one more pass with `cured` would help to shorten the current stage. */
 export function isCureWanted(context: ReadContext, change: Staged): boolean {
+  if (predates(context.state.governance, 'cures')) return false
   return (
-    hasFeature(context.state.governance, 'cures') &&
     change.rollout.selections !== undefined &&
     hasTimeLeft(context.state, change) &&
     !hasCured(context, change)

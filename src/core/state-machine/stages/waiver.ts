@@ -2,7 +2,7 @@
  * A waiver lets one stage pass without reports of units. It drops a safeguard that the change was approved with, so it
  * takes the people who could approve the change now, and not those who may pause it.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import type { Quorum } from '../../approval/rules/quorum.js'
 import type { Id, StageBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
@@ -45,9 +45,10 @@ export function evaluateWaiver(context: ReadContext, change: Staged): Quorum {
 
 export function isWaivable(context: ReadContext, change: Staged): boolean {
   const { governance, logTime } = context.state
+  if (predates(governance, 'waivers')) return false
   const { paused, until = Infinity } = change.rollout
   const isDue = paused === undefined && until <= logTime
-  return hasFeature(governance, 'waivers') && isDue && holdForReports(context, change) !== null
+  return isDue && holdForReports(context, change) !== null
 }
 
 export function takeWaiver(

@@ -1,29 +1,25 @@
 /** Suspends standing approvals. Only a renewal by their quorum lifts that. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { predates } from '../../approval/bodies/features.js'
 import { sortedIds } from '../../approval/governed.js'
 import { sharesPath } from '../../approval/rules/standing.js'
 import type { State } from '../state/state.js'
 import { isStandingPath, standingPrefix } from '../../approval/standing-path.js'
-import type { Hex16, Id } from '../../approval/types.js'
+import type { Hex16, Id, Path } from '../../approval/types.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import type { ChangeRow, Suspension } from '../state/records.js'
 import { findStanding, type Standing } from './in-force.js'
 import type { CountedApproval } from '../events.js'
 
-/**
- * Returns the names of the standing approvals that a rollback of the change suspends: the one that it has used. Below
- * feature level 17, they are all that share a path with it.
- */
+/** Returns the names of the standing approvals that a rollback of the change suspends: the one that it has used. */
 export function approvalsAtStake(
   { governance }: State,
   { paths, standing }: ChangeRow,
 ): readonly Id[] {
-  const isOnlyOwn = hasFeature(governance, 'ownSuspensions')
-  return [...governance.standing]
-    .filter(([name, document]) => (!isOnlyOwn || name === standing) && sharesPath(document, paths))
-    .map(([name]) => name)
-    .sort(compareCodeUnits)
+  if (predates(governance, 'ownSuspensions')) return approvalsSharingPath(governance, paths)
+  if (standing === undefined) return []
+  const document = governance.standing.get(standing)
+  return document !== undefined && sharesPath(document, paths) ? [standing] : []
 }
 
 export function suspendOver(
@@ -33,7 +29,6 @@ export function suspendOver(
 ): void {
   const { state } = context
   const { changeId } = change
-  if (why === 'incident' && hasFeature(state.governance, 'ownSuspensions')) return
   for (const name of approvalsAtStake(state, change)) {
     const standing = findStanding(state, name)
     if (standing !== undefined && standing.change.suspended === undefined)
@@ -85,4 +80,15 @@ export function suspendingGroups({ reader }: ReadContext, { change }: Standing):
   const { rules, groups } = reader.binding(change)
   const withVeto = rules.flatMap(({ rule }) => rule.veto ?? []).map(({ group }) => group)
   return withVeto.length === 0 ? groups : sortedIds(new Set(withVeto))
+}
+
+/** Below feature level 17, a rollback or an incident suspended every standing approval that shares a path with it. */
+function approvalsSharingPath(
+  { standing }: State['governance'],
+  paths: readonly Path[],
+): readonly Id[] {
+  return [...standing]
+    .filter(([, document]) => sharesPath(document, paths))
+    .map(([name]) => name)
+    .sort(compareCodeUnits)
 }

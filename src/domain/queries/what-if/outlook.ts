@@ -1,5 +1,5 @@
 /** Predicts what other people or policies would mean for a change, with the state machine's own checks. */
-import type { Id, Rule } from '../../../core/approval/index.js'
+import { predates, type Id, type Rule } from '../../../core/approval/index.js'
 import type { Terms } from '../../../core/approval/rules/terms.js'
 import { ticketRefusal } from '../../../core/approval/rules/tickets.js'
 import { definedFields } from '../../../base/defined-fields.js'
@@ -18,7 +18,7 @@ import {
   promotionObstacle,
   standings,
 } from '../../../core/state-machine/promotion/obstacle.js'
-import { checkLayouts } from '../../../core/state-machine/propose.js'
+import { checkLayoutsByPath } from '../../../core/state-machine/propose.js'
 import { checkStaged } from '../../../core/state-machine/rollback/plan.js'
 import { stagesObstacle } from '../../../core/state-machine/stages/required.js'
 import { valueIn } from '../../../core/state-machine/state/config-tree.js'
@@ -147,7 +147,7 @@ function findObstacles(scene: Scene, around: Circumstances): readonly Refusal[] 
     )
   const ofPast = (): readonly (Refusal | null | undefined)[] => [
     checkAuthor(context, body, binding),
-    checkLayouts(context, body),
+    predates(context.state.governance, 'effects') ? checkLayoutsByPath(context, body) : null,
     checkSecrets(
       plainWritesOf(body, reader.revision(row.changeId, row.revision).detached),
       () => [...state.governance.policies()],

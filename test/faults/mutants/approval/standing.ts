@@ -66,8 +66,8 @@ export const standingMutants: readonly Mutant[] = [
     name: 'standing approval used after a rollback',
     breaks: 'one person repeats what was rolled back',
     file: 'src/core/state-machine/standing/suspension.ts',
-    find: 'name === standing',
-    replace: 'false',
+    find: 'sharesPath(document, paths) ? [standing] : []',
+    replace: 'false ? [standing] : []',
   },
   {
     ...use,
