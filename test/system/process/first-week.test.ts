@@ -2,14 +2,14 @@
 /** Types every command of docs/guides/first-week.md, with its files, and then tries what the page says beside them. */
 import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import { openHomes, wordsOf, type Started } from './homes.js'
 
 const page = readRepositoryFile('docs/guides/first-week.md')
 const homes = await openHomes(t)
-const [steps = [], optionalSteps = []] = page.split('## Optional').map((part) =>
+const [steps = [], fileSteps = []] = page.split('## If your program reads a file').map((part) =>
   [...part.matchAll(/^([\w-]+)\$ countersign (.*)$/gm)].map(([, who = '', line = '']) => ({
     who,
     line,
@@ -73,19 +73,10 @@ async function carry(line: string): Promise<void> {
   for (const who of ['bob', 'carol']) await succeeds(type(who, `approve CHANGE-${changes}`))
 }
 
-await t.test('the page works as it is written', async (t) => {
-  t.match(page, `in ${steps.length} commands`)
-  t.ok(steps.length <= 31)
-  for (const name of ['.env', '.env.production', 'values.yaml']) save('alice', name)
-  const production = fileOnPage('values.yaml').replace('password: ', 'password: Prod')
-  save('alice', 'values.production.yaml', production)
-  for (const who of ['shop', 'shop-staging']) save(who, 'server.js')
-  save('search', 'plan.yaml')
-  save('search-staging', 'plan.yaml', fileOnPage('plan.yaml').replace('/prod/', '/staging/'))
-
-  for (const { who, line } of steps) {
+async function follow(t: Test, lines: typeof steps): Promise<void> {
+  for (const { who, line } of lines) {
     if (latest.has(who)) await succeeds(at(who))
-    if (/^(exec|agent) .*-staging-keys/.test(line)) {
+    if (/^exec .*-staging-keys/.test(line)) {
       const production = who.replace('-staging', '')
       await succeeds(at(production))
       renameSync(path.join(homes.folderOf(production), `${who}-keys`), folderOf(who))
@@ -93,7 +84,7 @@ await t.test('the page works as it is written', async (t) => {
     if (line.startsWith('show')) await at('shop').says(/pool 20/)
     const started = type(who, line)
     if (/^(init|invite)/.test(line)) actual.set('INVITATION', await started.says(/join (cs1\S+)\s/))
-    else if (line === 'join INVITATION') await proposes(at('alice'))
+    else if (/^join INVITATION($| --dir)/.test(line)) await proposes(at('alice'))
     else if (line.includes('--node node-3')) await started.says(/serving/)
     else if (line.startsWith('exec')) await started.says(/pool 10, password of 16/)
     else if (line.startsWith('agent')) await started.says(/wrote /)
@@ -102,7 +93,7 @@ await t.test('the page works as it is written', async (t) => {
       const text = await proposes(started)
       t.match(text, /sealed for (shop|search)/)
       t.notMatch(text, /\bhigh\b|\bstages?\b|warning/i, 'a first import is uneventful')
-    } else if (line.startsWith('approve CHANGE-1 ')) {
+    } else if (line === 'approve CHANGE-1') {
       const text = await succeeds(started)
       t.match(text, '+ service shop: reads /prod/shop/**')
       t.match(text, '+ service shop-staging: reads /staging/shop/**')
@@ -111,25 +102,42 @@ await t.test('the page works as it is written', async (t) => {
       const text = await succeeds(started)
       t.match(text, /SERVICE +STAGING +PROD\n/)
       t.match(text, /in stage 1 of 2\n +1 differs from staging/)
-      t.strictSame(text.match(/^[a-z]\S+(?= {2})/gm)?.sort(), ['search', 'shop'])
+      t.strictSame(text.match(/^[a-z]\S+(?= {2})/gm), ['shop'])
       const shop = await succeeds(type(who, 'services shop'))
       t.match(shop, '1 secret not compared')
       for (const [, advised = ''] of shop.matchAll(/: countersign (.+)/g))
         await succeeds(type(who, advised))
     } else if (!line.startsWith('join')) await succeeds(started)
   }
+}
 
+await t.test('the page works as it is written', async (t) => {
+  t.match(page, `in ${steps.length} commands`)
+  t.ok(steps.length <= 25)
+  for (const name of ['.env', '.env.production']) save('alice', name)
+  for (const who of ['shop', 'shop-staging']) save(who, 'server.js')
+  await follow(t, steps)
   await at('shop-staging').says(/pool 20/)
   await at('shop').says(/pool 20[^]*pool 10/)
-  const written = readFileSync(path.join(homes.folderOf('search'), 'live-values.yaml'), 'utf8')
-  t.equal(written, production)
   t.match(await succeeds(type('dave', 'diff /prod/')), 'POOL_SIZE')
 })
 
-await t.test('under the standing approval, one person changes production', async (t) => {
-  for (const { who, line } of optionalSteps) {
-    await (line.startsWith('allow') ? proposes : succeeds)(type(who, line))
-  }
+await t.test('a program that reads a file gets it as it was imported', async (t) => {
+  save('alice', 'values.yaml')
+  save('search', 'plan.yaml')
+  await follow(t, fileSteps)
+  const written = readFileSync(path.join(homes.folderOf('search'), 'live-values.yaml'), 'utf8')
+  t.equal(written, fileOnPage('values.yaml'))
+})
+
+await t.test('pull brings a file up to date', async (t) => {
+  await succeeds(type('alice', /`countersign (pull .*?)`/.exec(page)?.[1] ?? ''))
+  t.match(readFileSync(path.join(homes.folderOf('alice'), '.env'), 'utf8'), 'POOL_SIZE=20')
+})
+
+await t.test('under a standing approval, one person changes production', async (t) => {
+  await carry('allow pool --by operators --set /prod/shop/POOL_SIZE=5..15')
+  type('dave', 'propose --set /prod/shop/POOL_SIZE=15 --for 2h')
   t.match(await succeeds(at('dave')), /active as soon as you sign[^]*ACTIVE/)
   await at('shop').says(/pool 15/)
 })
