@@ -13,8 +13,6 @@ import { addDeployments, addStaging, addSwitch } from './routine.js'
 import { checkout, otherServices, placeOf, type ExampleService } from './services.js'
 import type { Setup } from './setup.js'
 
-const trialsLevel = 16
-
 type Print = (line: string) => void
 
 /** Returns a function that stops the services. */
@@ -40,11 +38,6 @@ export function runExample(file: ClusterFile, print: Print): () => Promise<void>
   }
   const fill = async (): Promise<void> => {
     await rm(logFile, { force: true })
-    if ((await client.status()).featureLevel < trialsLevel) {
-      throw new Error(
-        `This cluster is older than trials. To start over with a new one, stop it and delete ${file.directory}`,
-      )
-    }
     await start(checkout)
     if (isUnfinished) await addStaging(setup)
     for (const service of otherServices)

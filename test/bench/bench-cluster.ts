@@ -8,6 +8,7 @@ import { runProgram } from '../../cluster/testing/harness/program.js'
 import { connect, type CountersignClient } from '../../src/client/api/index.js'
 import { toBase64, type Signer } from '../../src/core/signing/index.js'
 import { generateSigner } from '../../src/core/signing/key-file.js'
+import { lowerLevel } from '../../cluster/testing/harness/older-cluster.js'
 
 /** Seven processes that start at once on two cores are slow to get ready. */
 const readyWithinMs = 120_000
@@ -100,7 +101,6 @@ export async function startBenchCluster(
   const signers = generateSigners()
   const genesisFile = path.join(folder, 'genesis.yaml')
   await writeFile(genesisFile, genesisText(signers))
-  const level = featureLevel === undefined ? [] : ['--feature-level', String(featureLevel)]
   const made = await runProgram([
     'init',
     '--dir',
@@ -109,9 +109,9 @@ export async function startBenchCluster(
     genesisFile,
     '--public',
     ...loopbackNodes(size),
-    ...level,
   ])
   if (made.code !== 0) throw new Error(`init failed:\n${made.stderr}`)
+  if (featureLevel !== undefined) await lowerLevel(directory, featureLevel)
   const running = await launch({
     directory,
     ...(program !== undefined && { program }),

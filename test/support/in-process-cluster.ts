@@ -4,7 +4,7 @@ import { analysesWith } from '../../src/server/node/analysis/analyses.js'
 import { assess } from '../../src/domain/risk/index.js'
 import { pino, type Logger } from 'pino'
 import type { Genesis, GenesisNode, PersonKey } from '../../src/core/approval/index.js'
-import { decodeGenesis } from '../../src/core/approval/index.js'
+import { featureLevelMax, decodeGenesis } from '../../src/core/approval/index.js'
 import {
   analyserId,
   detectorOf,
@@ -72,7 +72,7 @@ export interface InProcessOptions {
   /** Entries kept behind a snapshot. */
   readonly keptEntries?: number
   /** Overrides for the example's genesis. */
-  readonly founding?: Partial<GenesisPlan>
+  readonly founding?: Partial<GenesisPlan> & { readonly featureLevel?: number }
   /** Makes the nodes write risk reports. With `unregistered` their keys are not in genesis. */
   readonly analyses?: boolean | 'unregistered'
   /** Each node has the key of a detector. */
@@ -131,7 +131,8 @@ export class InProcessCluster {
       ),
       detectors,
     )
-    const made = makeGenesis(founding, nodes, this.clock.wallMs())
+    const { featureLevel = featureLevelMax } = options.founding ?? {}
+    const made = { ...makeGenesis(founding, nodes, this.clock.wallMs()), featureLevel }
     const decoded = decodeGenesis(encodeCanonical(made as unknown as Json))
     if (decoded.kind === 'refused') throw new Error(decoded.refusal.message)
     this.genesis = decoded.genesis

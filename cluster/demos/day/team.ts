@@ -43,6 +43,7 @@ const rules = [
 /** Creates a public cluster with the rules of level 18, which leave stages and reports to the team, and raises its level. */
 export async function foundCluster(): Promise<ProcessCluster> {
   const harness = await ProcessCluster.open({
+    featureLevel: 18,
     initOptions: async (folder) => {
       const people: string[] = []
       for (const name of ['alice', 'bob', 'carol', 'dave']) {
@@ -51,7 +52,7 @@ export async function foundCluster(): Promise<ProcessCluster> {
         if (made.code !== 0) throw new Error(made.stderr)
         people.push(`--person=${file}.key-request.json`)
       }
-      const older = ['--public', '--feature-level=18']
+      const older = ['--public', '--no-stages']
       return [...people, ...older, '--low-risk=/staging/**', '--pipelines', '--yes']
     },
     prepare: (directory) =>

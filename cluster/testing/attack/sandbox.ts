@@ -80,12 +80,12 @@ export class Sandbox {
     const harness = await ProcessCluster.open({
       nodes,
       readAs,
+      featureLevel,
       environment: environmentWith(flaws),
       initOptions: async (folder) => {
         const file = path.join(folder, 'founding.json')
         await writeFile(file, JSON.stringify(genesisOf(signers)))
-        const level = featureLevel === undefined ? [] : ['--feature-level', String(featureLevel)]
-        return ['--genesis-file', file, '--public', ...level]
+        return ['--genesis-file', file, '--public']
       },
       prepare: async (directory) => {
         await mkdir(path.join(directory, 'people'), { recursive: true })

@@ -1,6 +1,5 @@
 /** Prompts for the `init` settings that options did not give. Writes nothing. */
 import { readdir } from 'node:fs/promises'
-import { hasFeature } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { splitList, normalizeSigns } from '../../base/text.js'
 import { badInput, cancelled } from '../../base/failures.js'
@@ -116,7 +115,7 @@ function askLowRisk(session: Session, rules: Rules): Promise<readonly string[]> 
 }
 
 async function askExtras(session: Session, rules: Rules): Promise<Rules> {
-  if (rules.pipelines || !hasFeature(rules, 'rollback')) return rules
+  if (rules.pipelines) return rules
   const mayDecline = rules.emergencies === undefined && hasEmergencies(rules)
   session.output.note(
     '',

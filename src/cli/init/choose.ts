@@ -44,7 +44,6 @@ export interface Choices {
   readonly emergencies?: boolean
   readonly private?: true
   readonly public?: true
-  readonly featureLevel?: number
   readonly draft?: string
 }
 
@@ -144,7 +143,7 @@ export async function readChoices(
     ...(options.lowRiskPipelines === false && { lowRiskPipelines: false }),
     ...(approvals !== undefined && { approvals: parseApprovals(approvals) }),
     ...(coolOff !== undefined && { coolOff: parseCoolOff(coolOff) }),
-    ...definedFields(options, ['stages', 'pipelines', 'emergencies', 'private', 'featureLevel']),
+    ...definedFields(options, ['stages', 'pipelines', 'emergencies', 'private']),
     ...(options.public && { private: false }),
   }
 }

@@ -4,14 +4,12 @@ import {
   deploymentFields,
   deploymentsRule,
   emergencyPolicy,
-  hasDefaultReports,
-  hasDefaultRollouts,
   hotfixPolicy,
   hotfixPolicyName,
   noRollbackFields,
   rolloutFields,
-  secretsFields,
 } from '../../tasks/provisioning/index.js'
+import type { Rule } from '../../core/approval/index.js'
 import { asJson, copyKeyDescription, type Json } from '../../core/signing/index.js'
 import {
   approvalsMin,
@@ -57,14 +55,13 @@ export function genesisDocument(settings: InitSettings): Json {
 }
 
 export function policiesOf(settings: Rules, nodes: number): Record<string, object> {
-  const { approvals, featureLevel, pipelines } = settings
-  const secrets = secretsFields(featureLevel)
-  const deployments = {
+  const { approvals, pipelines } = settings
+  const deployments: Rule = {
     ...deploymentsRule(approvals),
-    ...deploymentFields({ featureLevel, nodes }),
-    ...secrets,
+    ...deploymentFields(nodes),
+    secrets: 'sealed',
   }
-  const emergencies = emergencyPolicy(ordinaryPaths(settings), approvals, featureLevel)
+  const emergencies = emergencyPolicy(ordinaryPaths(settings), approvals)
   const hotfixes = hasHotfixes(settings) && hotfixPolicy([deployments])
   return {
     config: { format: 1, rules: configRules(settings, nodes) },
@@ -76,27 +73,22 @@ export function policiesOf(settings: Rules, nodes: number): Record<string, objec
 }
 
 function configRules(settings: Rules, nodes: number): object[] {
-  const { approvals, lowRisk, featureLevel } = settings
+  const { approvals, lowRisk } = settings
   const paths = ordinaryPaths(settings)
   const fields = (isStaged: boolean): object => ({
     ...(proposesSettings(settings) && {
       propose: { groups: [foundersGroup], agents: 'sponsored' },
     }),
-    ...rolloutFields({
-      featureLevel,
-      nodes,
-      stages: isStaged,
-      reports: hasDefaultReports(featureLevel),
-    }),
-    ...secretsFields(featureLevel),
+    ...rolloutFields({ nodes, stages: isStaged, reports: true }),
+    secrets: 'sealed',
   })
   // One person must not undo a stricter policy or a new key, or bring back an exception of an admission policy.
   const reached = ['admission', 'sys'].filter((top) => paths.some((glob) => mayReach(glob, top)))
-  const guarded = hasDefaultRollouts(featureLevel) ? reached.map((top) => `/${top}/**`) : []
+  const guarded = reached.map((top) => `/${top}/**`)
   return [
     { ...rule('config', paths, approvals), ...fields(hasStages(settings)) },
     { ...rule('low-risk', lowRisk, 1), ...fields(false) },
-    { id: 'no-rollback', paths: guarded, ...noRollbackFields(featureLevel) },
+    { id: 'no-rollback', paths: guarded, ...noRollbackFields },
   ].filter((each) => each.paths.length > 0)
 }
 

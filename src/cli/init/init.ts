@@ -1,6 +1,5 @@
 import path from 'node:path'
 import type { Command } from 'commander'
-import { featureLevelMax, features, hasFeature } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
@@ -9,7 +8,6 @@ import { accountOption } from '../people/key-request-file.js'
 import { addChoices, choose } from './choose.js'
 import { genesisDocument } from './genesis-document.js'
 import type { InviteOptions } from './invite.js'
-import { refuseLevelForPrivacy } from './settings.js'
 import { carriedSteps, nextSteps, pipelineSteps, reportingSteps } from './next-steps.js'
 import {
   createCluster,
@@ -17,7 +15,6 @@ import {
   examplePeople,
   genesisKey,
   genesisPlanIn,
-  hasDefaultRollouts,
   hostPort,
   loopbackNodes,
   parseBasePort,
@@ -37,7 +34,7 @@ import {
 } from '../../tasks/provisioning/index.js'
 import { exists, hasDraft, refuseExisting } from '../../base/durable-files.js'
 import type { Session } from '../session.js'
-import { countOption, gather, alsoNameOption, listenOption } from '../shared-options.js'
+import { gather, alsoNameOption, listenOption } from '../shared-options.js'
 import { shortCode, type Signer } from '../../core/signing/index.js'
 import { generateSigner } from '../../core/signing/key-file.js'
 
@@ -91,11 +88,6 @@ export function define(command: Command, open: OpenSession): void {
     .option(...listenOption)
     .option(...alsoNameOption)
     .option('--place <id=folder>', "write a node's folder here, e.g. a volume; repeatable", gather)
-    .option(
-      '--feature-level <n>',
-      'start at a lower feature level, so that nodes with an older version can take part',
-      levelOption,
-    )
     .option('--if-missing', 'do nothing and succeed if the cluster already exists')
     .action(async (options: Options) => {
       const session = open()
@@ -140,7 +132,6 @@ async function create(
   elsewhere: ReadonlyMap<string, string>,
 ): Promise<CreatedCluster> {
   const { output, directory, environment } = session
-  const { featureLevel } = options
   const readers = readersOf(options, founding)
   const { stop, done } = session.abortOnInterrupt()
   const created = await createCluster({
@@ -149,11 +140,7 @@ async function create(
     ...definedFields({ listen: options.listen }),
     alsoNames: options.alsoName ?? [],
     elsewhere,
-    founding: {
-      ...founding,
-      ...definedFields({ featureLevel }),
-      readers,
-    },
+    founding: { ...founding, readers },
     peopleKeys,
     isExample: options.example === true,
     wallMs: environment.wallMs(),
@@ -210,9 +197,7 @@ function readersOf(options: Options, { readers }: GenesisPlan): 'members' | 'any
       `Edit that, or leave out ${options.public ? '--public' : '--private'}.`,
     )
   }
-  const chosen = asked ?? readers ?? (options.example ? 'anybody' : 'members')
-  if (chosen === 'members') refuseLevelForPrivacy(options.featureLevel ?? featureLevelMax)
-  return chosen
+  return asked ?? readers ?? (options.example ? 'anybody' : 'members')
 }
 
 function contentLines(created: CreatedCluster, places: readonly PlannedNode[]): string[] {
@@ -270,14 +255,6 @@ function refuseMixed(options: Options): void {
   throw usage(
     '--invite does not go with --example, --genesis-file, --draft or --if-missing.',
     'Groups and further rules can be added by approved changes once the cluster runs.',
-  )
-}
-
-function levelOption(text: string): number {
-  const level = countOption(text)
-  if (level <= featureLevelMax) return level
-  throw usage(
-    `This version does not support feature level ${text}. Its highest level is ${featureLevelMax}.`,
   )
 }
 
@@ -352,10 +329,7 @@ async function planInit(
   options: Options,
   given: readonly PlannedNode[] | undefined,
 ): Promise<InitPlan | null> {
-  const { example = false, genesisFile, stages = false, featureLevel = featureLevelMax } = options
-  if (stages && !hasDefaultRollouts(featureLevel)) {
-    throw usage(`--stages needs feature level ${features.unitReports}.`)
-  }
+  const { example = false, genesisFile, stages = false } = options
   if (options.stages !== undefined && genesisFile !== undefined) {
     throw usage(
       `${stages ? '--stages' : '--no-stages'} does not apply to a genesis file.`,
@@ -415,12 +389,11 @@ async function planInit(
   peopleKeys.set(pipelineId, pipeline)
   const pipelineKey = genesisKey(pipelineId, pipeline, ['propose'])
   const founding = withExampleRollouts(
-    withDeployments(withExampleAccounts(exampleGenesisPlan(keys), featureLevel), pipelineKey),
-    { featureLevel, nodes: places.length, stages },
+    withDeployments(withExampleAccounts(exampleGenesisPlan(keys)), pipelineKey),
+    { nodes: places.length, stages },
   )
-  const hasRule = options.emergencies ?? hasFeature(featureLevel, 'emergencies')
   return {
-    founding: hasRule ? withExampleEmergencies(founding, featureLevel) : founding,
+    founding: options.emergencies === false ? founding : withExampleEmergencies(founding),
     peopleKeys,
     places,
   }

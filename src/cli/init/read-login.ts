@@ -1,23 +1,15 @@
 /** `init --login`: the provider at which colleagues log in from the cluster's first day. */
-import {
-  featureLevelMax,
-  features,
-  hasFeature,
-  loginReaders,
-  type LoginReaders,
-} from '../../core/approval/index.js'
-import { badInput, usage } from '../../base/failures.js'
+import { loginReaders, type LoginReaders } from '../../core/approval/index.js'
+import { badInput } from '../../base/failures.js'
 import { readDocument } from '../../domain/formats/index.js'
 import type { Session } from '../session.js'
 
 /** Refuses before anybody has joined what genesis would refuse after. */
 export async function readLogin(
   session: Session,
-  { login, featureLevel = featureLevelMax }: { login?: string; featureLevel?: number },
+  { login }: { login?: string },
 ): Promise<LoginReaders | undefined> {
   if (login === undefined) return undefined
-  if (!hasFeature(featureLevel, 'privateClusters'))
-    throw usage(`--login needs feature level ${features.privateClusters}.`)
   const document = await readDocument(session.resolve(login))
   const fault = loginReaders(document, '')
   if (fault === null) return document as unknown as LoginReaders

@@ -1,10 +1,7 @@
 /** The settings of a new cluster: their defaults, and what is refused. */
 import {
-  featureLevelMax,
-  features,
   globMatches,
   globsOverlap,
-  hasFeature,
   isFolderGlob,
   isId,
   isSystemPath,
@@ -12,12 +9,11 @@ import {
   parseGlob,
   type LoginReaders,
 } from '../../core/approval/index.js'
-import { badInput, usage } from '../../base/failures.js'
+import { badInput } from '../../base/failures.js'
 import { counted } from '../../base/wording.js'
 import {
   analyserId,
   detectorOf,
-  hasDefaultReports,
   readPublicKeyFile,
   reporterId,
   type KeyRequest,
@@ -58,13 +54,10 @@ export interface Rules {
   readonly pipelines: boolean
   /** Two people may change `paths` at once, and others ratify it later. If absent, see {@link hasEmergencies}. */
   readonly emergencies?: boolean
-  /** False for a genesis from before release 0.5, whose emergencies do not cover deployments. */
-  readonly hotfixes?: boolean
   /** Only members read, and services only their scope. The default is true. */
   readonly private?: boolean
   /** Only with `private`. */
   readonly login?: LoginReaders
-  readonly featureLevel: number
 }
 
 export const defaults = {
@@ -74,7 +67,6 @@ export const defaults = {
   paths: ['/prod/**'],
   lowRisk: [],
   pipelines: false,
-  featureLevel: featureLevelMax,
 } as const
 
 /** The lowest value that genesis accepts (approval/genesis.ts). */
@@ -124,8 +116,7 @@ export function refuseDuplicates(founders: readonly Founder[]): void {
 export function refuseUnfit(settings: InitSettings): void {
   refuseDuplicates(settings.founders)
   refuseTooFew(settings.founders, settings.approvals)
-  const hasReporter = hasStages(settings) || hasDefaultReports(settings.featureLevel)
-  if (hasReporter && settings.founders.some(({ id }) => id === reporterId)) {
+  if (settings.founders.some(({ id }) => id === reporterId)) {
     throw badInput(`${reporterId} is reserved for the service that reports.`, 'Choose another id.')
   }
   refuseUnfitRules(settings)
@@ -133,7 +124,7 @@ export function refuseUnfit(settings: InitSettings): void {
 
 /** All rules that match a path apply together, so an overlap would undo what the user asked for. */
 export function refuseUnfitRules(rules: Rules): void {
-  const { lowRisk, pipelines, emergencies, featureLevel } = rules
+  const { lowRisk, pipelines, emergencies } = rules
   const paths = ordinaryPaths(rules)
   for (const low of lowRisk) {
     const top = ['sys', 'admission'].find((name) => mayReach(low, name))
@@ -157,16 +148,6 @@ export function refuseUnfitRules(rules: Rules): void {
       'Name paths such as /prod/**. /deployments/** gets its own rule.',
     )
   }
-  if (rules.stages && !hasFeature(featureLevel, 'unitReports')) {
-    throw usage(`--stages needs feature level ${features.unitReports}.`)
-  }
-  if (emergencies && !hasFeature(featureLevel, 'emergencies')) {
-    throw usage(`--emergencies needs feature level ${features.emergencies}.`)
-  }
-  if (pipelines && !hasFeature(featureLevel, 'rollback')) {
-    throw usage(`--pipelines needs feature level ${features.rollback}.`)
-  }
-  if (isPrivate(rules)) refuseLevelForPrivacy(featureLevel)
   if (paths.length === 0 && (emergencies === true || rules.stages)) {
     throw badInput(
       'Stages and emergencies are for the paths that need several approvals, and there are none.',
@@ -183,47 +164,26 @@ export function ordinaryPaths({ paths, lowRisk }: Rules): readonly string[] {
 
 /** Unless the founders say otherwise, a cluster gets the rule wherever it can have one. */
 export function hasEmergencies(rules: Rules): boolean {
-  return (
-    rules.emergencies ??
-    (hasFeature(rules.featureLevel, 'emergencies') && ordinaryPaths(rules).length > 0)
-  )
+  return rules.emergencies ?? ordinaryPaths(rules).length > 0
 }
 
 /** Unless the founders say otherwise, a cluster gets stages wherever it can have them. */
 export function hasStages(rules: Rules): boolean {
   const paths = ordinaryPaths(rules)
-  return (
-    rules.stages ??
-    (hasDefaultReports(rules.featureLevel) &&
-      paths.length > 0 &&
-      !paths.some((glob) => mayReach(glob, 'admission')))
-  )
+  return rules.stages ?? (paths.length > 0 && !paths.some((glob) => mayReach(glob, 'admission')))
 }
 
 export function isPrivate(rules: Pick<Rules, 'private'>): boolean {
   return rules.private !== false
 }
 
-/** An older level never opens a cluster unasked. */
-export function refuseLevelForPrivacy(featureLevel: number): void {
-  if (hasFeature(featureLevel, 'privateClusters')) return
-  throw usage(
-    `A private cluster needs feature level ${features.privateClusters}.`,
-    'To let anybody read it, add --public.',
-  )
-}
-
 export function hasHotfixes(rules: Rules): boolean {
-  return rules.hotfixes !== false && rules.pipelines && hasEmergencies(rules)
+  return rules.pipelines && hasEmergencies(rules)
 }
 
 /** Reports whether a standing approval may let a pipeline's changes to the low-risk paths through with one human. */
-export function hasLowRiskPipelines({
-  lowRiskPipelines = true,
-  lowRisk,
-  featureLevel,
-}: Rules): boolean {
-  return lowRiskPipelines && lowRisk.length > 0 && hasFeature(featureLevel, 'standingApprovals')
+export function hasLowRiskPipelines({ lowRiskPipelines = true, lowRisk }: Rules): boolean {
+  return lowRiskPipelines && lowRisk.length > 0
 }
 
 /** Returns the low-risk paths with their deployments: `/staging/**` brings `/deployments/staging/**`. */

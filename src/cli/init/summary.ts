@@ -1,14 +1,7 @@
 /** What founders are shown of a new cluster. */
-import {
-  featureLevelMax,
-  type Genesis,
-  foundingLevelOf,
-  hasFeature,
-} from '../../core/approval/index.js'
+import type { Genesis } from '../../core/approval/index.js'
 import {
   endpointsText,
-  hasDefaultReports,
-  hasDefaultRollouts,
   hostPort,
   loopbackNodes,
   reporterId,
@@ -86,7 +79,6 @@ export function briefGenesisLines(genesis: Genesis): string[] {
     ]
   }
   const { people, keys } = genesis
-  const featureLevel = foundingLevelOf(genesis)
   const humans = people.filter(({ kind }) => kind === 'human')
   const details = humans.flatMap((person) => personLines(person, keys))
   return flatLines([
@@ -94,7 +86,6 @@ export function briefGenesisLines(genesis: Genesis): string[] {
     ruleLines(rules).map((line) => `  ${line}`),
     hasLowRiskPipelines(rules) && pipelinesLine(rules),
     `  a key that is added later can approve after ${rules.coolOff}`,
-    featureLevel !== featureLevelMax && `  the older feature level ${featureLevel}`,
     people.some(({ id, kind }) => id === reporterId && kind === 'service') &&
       `  the founder has the key of "${reporterId}", whose reports can pass or fail a stage`,
     details.length > 0 && `  ${details.join('. ')}`,
@@ -111,34 +102,20 @@ function ruleLines(rules: Rules): string[] {
     hasStages(rules) && '  it reaches 10 % of the replicas for 5m, and then all of them',
     hasEmergencies(rules) && emergency,
     lowRisk.length > 0 && `${lowRisk.join(' ')}  1 approval, not counting the author`,
-    ...rollbackLines(rules),
+    'for 15m, one person can roll such a change back',
+    '  the nodes do so if replicas fail with it',
     pipelines &&
       `/deployments/**  pipelines may propose; ${approvals} approvals; one person can reject, or revoke for 1h`,
     hasHotfixes(rules) && emergency,
     proposesSettings(rules) &&
       `pipelines may propose settings too, within their scope; at least ${approvalsMin} approvals`,
-    pipelines &&
-      hasFeature(rules.featureLevel, 'promotedDeployments') &&
-      'with `gate --then`, production waits until 15m after the approval for staging',
+    pipelines && 'with `gate --then`, production waits until 15m after the approval for staging',
     `/sys/** (people, keys, policies, nodes)  ${others}`,
     isPrivate(rules)
       ? 'only members can read, and services only their own settings'
       : 'anybody who reaches a node can read',
     ...loginLines(rules),
   ].filter((line) => typeof line === 'string')
-}
-
-function rollbackLines(rules: Rules): string[] {
-  const { featureLevel, lowRisk } = rules
-  if (!hasDefaultRollouts(featureLevel)) return []
-  const byPeople = 'for 15m, one person can roll such a change back'
-  const byNodes = '  the nodes do so if replicas fail with it'
-  if (hasDefaultReports(featureLevel)) return [byPeople, byNodes]
-  if (!hasStages(rules)) return [byPeople]
-  return [
-    byPeople,
-    lowRisk.length === 0 ? byNodes : `${byNodes}, except under ${lowRisk.join(' ')}`,
-  ]
 }
 
 function pipelinesLine(rules: Rules): string {

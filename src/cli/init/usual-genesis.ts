@@ -27,22 +27,13 @@ export function usualRules(genesis: Genesis): Rules | undefined {
   return genesisLines(rebuilt).join('\n') === genesisLines(genesis).join('\n') ? rules : undefined
 }
 
-function guessRules({
-  name,
-  coolOff,
-  featureLevel,
-  floor: minimum,
-  policies,
-  readers,
-  login,
-}: Genesis): Rules {
+function guessRules({ name, coolOff, floor: minimum, policies, readers, login }: Genesis): Rules {
   const rules = new Map(
     policies.flatMap(({ document }) => document.rules.map((rule) => [rule.id, rule])),
   )
   return {
     name,
     coolOff,
-    featureLevel,
     lowRisk: rules.get('low-risk')?.paths ?? minimum.lowRisk,
     ...(minimum.lowRiskPipelines === undefined &&
       minimum.lowRisk.length > 0 && { lowRiskPipelines: false }),
@@ -51,21 +42,19 @@ function guessRules({
     stages: rules.get('config')?.stages !== undefined,
     pipelines: rules.has('deployments'),
     emergencies: rules.has('emergency'),
-    hotfixes: rules.has('hotfix'),
     private: readers !== undefined,
     ...(login && { login }),
   }
 }
 
 function planFor(genesis: Genesis, rules: Rules): GenesisPlan {
-  const { name, coolOff, featureLevel } = rules
+  const { name, coolOff } = rules
   const humans = genesis.people.filter(({ kind }) => kind === 'human')
   const members = humans.map(({ id }) => id)
   const policies = Object.entries(policiesOf(rules, genesis.nodes.length))
   return {
     name,
     coolOff,
-    featureLevel,
     people: humans.map((person) => ({ ...person, status: 'active' })),
     keys: members.flatMap((id) => usualKeys(genesis, id, ['approve', 'propose'])),
     groups: [{ name: foundersGroup, purpose: '', members }],

@@ -1,17 +1,12 @@
 /** `key ack --node`: checks a node's enrolment (certificate and genesis) against its keys, and completes its folder. */
 import { readFile } from 'node:fs/promises'
-import {
-  decodeGenesis,
-  type Genesis,
-  type GenesisNode,
-  foundingLevelOf,
-} from '../../core/approval/index.js'
+import { decodeGenesis, type Genesis, type GenesisNode } from '../../core/approval/index.js'
 import { identityProblem } from '../../base/certificates.js'
 import { decodeLeniently } from '../../base/text.js'
 import { nodeCode } from '../../domain/wording/review/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import { readKeyFile } from '../../core/signing/key-file.js'
-import { initialiseDataDirectory, noteFeatureLevel } from '../../server/storage/index.js'
+import { initialiseDataDirectory } from '../../server/storage/index.js'
 import { badInput, failure, unlessRefused } from '../../base/failures.js'
 import {
   detectorOf,
@@ -127,7 +122,6 @@ export async function installEnrolment(
       nodeId: id,
       incarnation,
     })
-    await noteFeatureLevel(inFolder('data'), foundingLevelOf(genesis))
   }
   // Write node.json last: once it exists the node can run, and the folder never gets fresh data again.
   const configuration = inFolder('node.json')

@@ -1,6 +1,6 @@
 /**
- * The feature level at which a cluster begins. Verifiers of version 0.4 refuse a genesis with a level above 16 or with a new
- * field, although they can follow later levels. So such a genesis says 16, and names the level in a label that they ignore.
+ * The feature level at which a cluster begins. A stored genesis of a public cluster at level 17 or 18 says 16, and names
+ * its level in the owner of every node.
  */
 import type { Genesis, GenesisNode } from './documents/types.js'
 
@@ -13,13 +13,6 @@ const labels: ReadonlyMap<number, string> = new Map([
   [17, 'founder at level 17'],
   [18, 'founder at level 18'],
 ])
-
-/** Returns the fields of a genesis that begins at this level. */
-export function foundedAt(level: number, nodes: readonly GenesisNode[]): Founding {
-  const owner = labels.get(level)
-  if (owner === undefined) return { featureLevel: level, nodes }
-  return { featureLevel: writtenLevel, nodes: nodes.map((node) => ({ ...node, owner })) }
-}
 
 export function foundingLevelOf({ featureLevel, nodes }: Founding): number {
   if (featureLevel !== writtenLevel) return featureLevel

@@ -23,14 +23,12 @@ import {
   type PersonKey,
 } from '../../core/approval/index.js'
 import { keyFilesPattern, makeSecretFolder } from '../../base/out-of-git.js'
-import { failure } from '../../base/failures.js'
-import { laterFieldsOf } from '../../domain/wording/documents/index.js'
 import { isLoopback } from '../../base/address.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
 import { decodeLeniently } from '../../base/text.js'
 import { asJson, encodeCanonical, toBase64, type Signer } from '../../core/signing/index.js'
 import { generateSigner, writeKeyFile } from '../../core/signing/key-file.js'
-import { initialiseDataDirectory, noteFeatureLevel } from '../../server/storage/index.js'
+import { initialiseDataDirectory } from '../../server/storage/index.js'
 import type { ClusterFile } from '../../client/api/index.js'
 import {
   authorityPem,
@@ -67,7 +65,6 @@ import {
   type PublicHalf,
 } from './node-request.js'
 import { hostPort, nodeFile, clusterNodeOf, type NodeEndpoints } from './node-addresses.js'
-import { unstatedLevelOf } from './unstated-level.js'
 
 export interface CreateClusterRequest {
   readonly directory: string
@@ -143,7 +140,6 @@ export async function createCluster(request: CreateClusterRequest): Promise<Crea
   const bytes = encodeCanonical(asJson(genesis))
   const decoded = decodeGenesis(bytes)
   if (decoded.kind === 'refused') throw invalidGenesis(decoded.refusal)
-  refuseLaterFields(decoded.genesis)
   const { clusterId } = decoded
   request.progress('creating the certificate authority')
   const authority = await makeAuthority(genesis.name, { wallMs: request.wallMs })
@@ -225,21 +221,6 @@ export function certifyRequest(
   const { place, tlsKey } = request
   const names = certificateNames(place, { ...request, alsoNames })
   return certifyNodeKey(authority, { id: place.id, names }, tlsKey)
-}
-
-/**
- * Only a new cluster gets this check. Earlier builds founded clusters with `stages` or `origins` below their level, so
- * `decodeGenesis` must keep accepting those.
- */
-function refuseLaterFields({ policies, featureLevel }: Genesis): void {
-  for (const { name, document } of policies) {
-    const [later] = laterFieldsOf(document, featureLevel)
-    if (later === undefined) continue
-    const { rule, field, needed } = later
-    const message = `genesis: rule ${name}/${rule} has \`${field}\`, and needs feature level ${needed}`
-    const next = `Found the cluster at level ${needed} or higher, or remove the field.`
-    throw failure('GENESIS_INVALID', message, next, { field: 'featureLevel' })
-  }
 }
 
 function invalidGenesis({ code, message, details }: Refusal): CountersignError {
@@ -331,8 +312,6 @@ export async function writeNodeFolder(folder: string, material: NodeFolder): Pro
       nodeId: id,
       incarnation: keys.incarnation,
     })
-    const level = unstatedLevelOf(genesisBytes)
-    if (level !== undefined) await noteFeatureLevel(path.join(folder, 'data'), level)
   }
   await writeFileSynced(path.join(folder, 'node.json'), jsonText(configuration))
   await syncFolder(folder)

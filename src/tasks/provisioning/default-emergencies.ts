@@ -6,24 +6,19 @@ import {
   type Rule,
 } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { secretsFields } from './default-rollouts.js'
 import { detectorsGroup, type GenesisPlan } from './genesis.js'
 
 /** Deployments have a policy of their own, so that a running cluster adds it without replacing one. */
 export const hotfixPolicyName = 'hotfixes'
 
-export function emergencyPolicy(
-  paths: readonly string[],
-  approvals: number,
-  featureLevel: number,
-): PolicyDocument {
+export function emergencyPolicy(paths: readonly string[], approvals: number): PolicyDocument {
   const group = 'operators'
   const rule: Rule = {
     id: 'emergency',
     paths,
     propose: { groups: [group] },
     ...emergencyFields({ count: approvals, group }),
-    ...secretsFields(featureLevel),
+    secrets: 'sealed',
   }
   return { format: 1, rules: [rule] }
 }
@@ -75,8 +70,8 @@ function rollbackByPeople({ bake, rollback }: Rule): Pick<Rule, 'bake' | 'rollba
   }
 }
 
-export function withExampleEmergencies(founding: GenesisPlan, featureLevel: number): GenesisPlan {
-  const document = emergencyPolicy(['/prod/**'], founding.floor.config, featureLevel)
+export function withExampleEmergencies(founding: GenesisPlan): GenesisPlan {
+  const document = emergencyPolicy(['/prod/**'], founding.floor.config)
   const rules = founding.policies.flatMap((policy) => policy.document.rules)
   const hotfixes = hotfixPolicy(rules.filter(({ id }) => id === 'deployments'))
   const added = [

@@ -1,18 +1,11 @@
 /** What the rules of a new cluster say about bake time, rollback and stages (docs/guides/rollouts.md#set-up-stages). */
-import {
-  hasFeature,
-  reportersGroup,
-  type Line,
-  type PersonKey,
-  type Rule,
-} from '../../core/approval/index.js'
+import { reportersGroup, type Line, type PersonKey, type Rule } from '../../core/approval/index.js'
 import { detectorsGroup, withPeople, type GenesisPlan } from './genesis.js'
 
 /** The service with whose key units and edges report. */
 export const reporterId = 'reporter'
 
 export interface RolloutChoices {
-  readonly featureLevel: number
   /** The number of nodes. Each has a detector. */
   readonly nodes: number
   readonly stages: boolean
@@ -20,24 +13,12 @@ export interface RolloutChoices {
   readonly reports?: boolean
 }
 
-/** Below the level that has `bake.overlap`, a bake time would delay every second change to a path. */
-export function hasDefaultRollouts(featureLevel: number): boolean {
-  return hasFeature(featureLevel, 'unitReports')
-}
-
-/** Below this level, a rule that asks for reports also waits for them on paths that no service reads. */
-export function hasDefaultReports(featureLevel: number): boolean {
-  return hasFeature(featureLevel, 'unreadPaths')
-}
-
 /** Returns the fields for the rule that covers the configuration. */
 export function rolloutFields({
-  featureLevel,
   nodes,
   stages,
   reports = false,
 }: RolloutChoices): Pick<Rule, 'bake' | 'rollback' | 'stages'> {
-  if (!hasDefaultRollouts(featureLevel)) return {}
   return {
     ...(stages && { stages: usualStages }),
     bake: { ...usualBake, ...((stages || reports) && { reports: usualReports }) },
@@ -65,30 +46,19 @@ function rollbackFor(nodes: number): NonNullable<Rule['rollback']> {
 }
 
 /** All releases of a target write one path. Neither the next one nor a revocation may wait for the bake time. */
-export function deploymentFields({
-  featureLevel,
-  nodes,
-}: Omit<RolloutChoices, 'stages'>): Partial<Rule> {
-  if (!hasDefaultRollouts(featureLevel)) return {}
+export function deploymentFields(nodes: number): Partial<Rule> {
   return { bake: { for: '1h', overlap: 'allow' }, rollback: rollbackFor(nodes) }
 }
 
-/** Returns the field for a rule whose paths one person must not roll back, even if another rule would allow it. */
-export function noRollbackFields(featureLevel: number): Pick<Rule, 'rollback'> {
-  return hasDefaultRollouts(featureLevel) ? { rollback: { plan: 'none' } } : {}
-}
-
-/** Returns the field that keeps secrets in plain text out of the log. */
-export function secretsFields(featureLevel: number): Pick<Rule, 'secrets'> {
-  return hasFeature(featureLevel, 'sealedSecrets') ? { secrets: 'sealed' } : {}
-}
+/** For a rule whose paths one person must not roll back, even if another rule would allow it. */
+export const noRollbackFields = { rollback: { plan: 'none' } } as const
 
 export function withExampleRollouts(founding: GenesisPlan, choices: RolloutChoices): GenesisPlan {
   const fields: Readonly<Record<string, Partial<Rule>>> = {
-    'prod-default': { ...rolloutFields(choices), ...secretsFields(choices.featureLevel) },
-    deployments: { ...deploymentFields(choices), ...secretsFields(choices.featureLevel) },
+    'prod-default': { ...rolloutFields(choices), secrets: 'sealed' },
+    deployments: { ...deploymentFields(choices.nodes), secrets: 'sealed' },
     // One change can write under both /prod/ and /admission/.
-    admission: noRollbackFields(choices.featureLevel),
+    admission: noRollbackFields,
   }
   const policies = founding.policies.map(({ name, document }) => ({
     name,

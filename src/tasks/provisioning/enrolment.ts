@@ -4,7 +4,7 @@
  */
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
-import { requireKnownLevel, type GenesisNode } from '../../core/approval/index.js'
+import type { GenesisNode } from '../../core/approval/index.js'
 import { certificatesIn } from '../../base/certificates.js'
 import type { ClusterNode } from '../../client/api/index.js'
 import { Fields, readDocument } from '../../domain/formats/index.js'
@@ -18,7 +18,6 @@ import {
   clusterNodeOf,
   type NodeEndpoints,
 } from './node-addresses.js'
-import { unstatedLevelOf } from './unstated-level.js'
 
 export type Member = Pick<GenesisNode, 'id' | 'address' | 'incarnation' | 'nodeKey'>
 
@@ -49,10 +48,9 @@ export async function writeEnrolment(
 ): Promise<void> {
   const file = enrolmentFileOf(directory, place.id)
   await mkdir(path.dirname(file), { recursive: true })
-  const needsFeatureLevel = unstatedLevelOf(Buffer.from(rest.genesis))
   await replaceFile(
     file,
-    `${JSON.stringify({ format: 1, node: endpointsText(place), needsFeatureLevel, ...rest }, null, 2)}\n`,
+    `${JSON.stringify({ format: 1, node: endpointsText(place), ...rest }, null, 2)}\n`,
   )
 }
 
@@ -85,8 +83,8 @@ export function decodeEnrolment(document: Json, file: string): Enrolment {
       }
     }),
   }
-  // Version 0.4 refuses this field, because it does not know it.
-  requireKnownLevel(Number(fields.any('needsFeatureLevel') ?? 0))
+  // Stored enrolments can have this field. Their genesis says the same.
+  fields.any('needsFeatureLevel')
   fields.end()
   return enrolment
 }

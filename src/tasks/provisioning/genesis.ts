@@ -1,6 +1,5 @@
 import {
   featureLevelMax,
-  hasFeature,
   limits,
   type Genesis,
   type GenesisNode,
@@ -8,7 +7,6 @@ import {
   type PersonKey,
   type PolicyDocument,
   type Rule,
-  foundedAt,
 } from '../../core/approval/index.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
 import { parseTime } from '../../base/time-text.js'
@@ -18,14 +16,15 @@ import { missingDefaults } from './missing-defaults.js'
 export interface GenesisPlan extends Pick<Genesis, Chosen>, Partial<Pick<Genesis, WithDefault>> {
   /** `anybody` is how a genesis file asks for an open cluster. Genesis itself has no field for that. */
   readonly readers?: 'members' | 'anybody'
-  /** A level below the highest lets nodes of an older build take part. */
-  readonly featureLevel?: number
   /** The default is `allow` wherever it can have an effect. */
   readonly lowRiskPipelines?: 'allow' | 'deny'
 }
 
 type Chosen = 'name' | 'people' | 'keys' | 'groups' | 'policies' | 'floor'
-type WithDefault = Exclude<keyof Genesis, Chosen | 'format' | 'createdAt' | 'nodes' | 'readers'>
+type WithDefault = Exclude<
+  keyof Genesis,
+  Chosen | 'format' | 'createdAt' | 'featureLevel' | 'nodes' | 'readers'
+>
 
 /** Returns the plan with more people, their keys, and their groups. */
 export function withPeople(
@@ -45,16 +44,14 @@ export function makeGenesis(
   nodes: readonly GenesisNode[],
   createdAt: number,
 ): Genesis {
-  const { featureLevel = featureLevelMax, readers, login } = founding
-  const sorted = sortedBy(nodes, (node) => node.id)
+  const { readers, login } = founding
   return {
     format: 1,
     name: founding.name,
     createdAt,
-    // No older program may take a private cluster for an open one, so its genesis states its level.
-    ...(readers === 'members'
-      ? { featureLevel, nodes: sorted, readers }
-      : foundedAt(featureLevel, sorted)),
+    featureLevel: featureLevelMax,
+    nodes: sortedBy(nodes, (node) => node.id),
+    ...(readers === 'members' && { readers }),
     ...(login && { login }),
     people: sortedBy(founding.people, (person) => person.id),
     keys: sortedBy(founding.keys, (key) => key.keyId),
@@ -75,13 +72,9 @@ export function makeGenesis(
   }
 }
 
-function allowsPipelines({
-  lowRiskPipelines,
-  floor: minimum,
-  featureLevel = featureLevelMax,
-}: GenesisPlan): boolean {
+function allowsPipelines({ lowRiskPipelines, floor: minimum }: GenesisPlan): boolean {
   if (lowRiskPipelines !== undefined) return lowRiskPipelines === 'allow'
-  return minimum.lowRisk.length > 0 && hasFeature(featureLevel, 'standingApprovals')
+  return minimum.lowRisk.length > 0
 }
 
 /**
@@ -165,9 +158,8 @@ export function withDeployments(founding: GenesisPlan, key: PersonKey): GenesisP
   }
 }
 
-/** Gives each human of the example a GitHub account of the same name, if the feature level supports accounts. */
-export function withExampleAccounts(founding: GenesisPlan, level = featureLevelMax): GenesisPlan {
-  if (!hasFeature(level, 'safeguards')) return founding
+/** Gives each human of the example a GitHub account of the same name. */
+export function withExampleAccounts(founding: GenesisPlan): GenesisPlan {
   const people = founding.people.map((person) =>
     person.kind === 'human' ? { ...person, accounts: [`github:${person.id}`] } : person,
   )

@@ -126,13 +126,10 @@ export {
 export { planSafeRollouts, type SafeRollouts } from './safe-rollouts.js'
 export {
   deploymentFields,
-  hasDefaultReports,
-  hasDefaultRollouts,
   lacksReporter,
   noRollbackFields,
   reporterId,
   rolloutFields,
-  secretsFields,
   withExampleRollouts,
   withReporter,
 } from './default-rollouts.js'

@@ -1,9 +1,7 @@
 /** Finds the safe defaults (docs/operating/founding.md#safe-defaults) that the rules of a new cluster lack. */
 import {
-  features,
   globCovers,
   globsOverlap,
-  hasFeature,
   parseGlob,
   type Genesis,
   type Rule,
@@ -13,10 +11,7 @@ import {
 export const guardedGlobs = ['/sys/**', '/admission/**']
 
 /** Returns a warning for each default that some paths lack. A rule with `rollback: {plan: none}` lacks none by mistake. */
-export function missingDefaults({
-  policies,
-  featureLevel,
-}: Pick<Genesis, 'policies' | 'featureLevel'>): string[] {
+export function missingDefaults({ policies }: Pick<Genesis, 'policies'>): string[] {
   const all = policies.flatMap(({ document }) => document.rules)
   const [ordinary = [], emergency = []] = ['ordinary', 'emergency'].map((wanted) =>
     all.filter(({ kind = 'ordinary' }) => kind === wanted),
@@ -24,19 +19,16 @@ export function missingDefaults({
   const plain = globsThatLack(ordinary, refusesSecrets)
   // The rules for emergencies replace the ordinary ones, so they need the field themselves.
   const plainInEmergency = globsThatLack(emergency, refusesSecrets)
-  const addSecrets = hasFeature(featureLevel, 'sealedSecrets')
-    ? 'Add `secrets: sealed` to'
-    : `Raise the feature level to ${features.sealedSecrets}, and add \`secrets: sealed\` to`
   return [
     warning(
       plain,
       'a secret in plain text is accepted, and stays in the log for ever',
-      `${addSecrets} their rule`,
+      'Add `secrets: sealed` to their rule',
     ),
     warning(
       plainInEmergency,
       'an emergency may write a secret in plain text',
-      `${addSecrets} the rule for emergencies`,
+      'Add `secrets: sealed` to the rule for emergencies',
     ),
     warning(
       globsThatLack(ordinary, settlesRollback),

@@ -5,6 +5,7 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run } from '../terminal.js'
+import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
 
 const stages = [
   { share: 10, bake: '1m' },
@@ -17,8 +18,9 @@ async function cluster(t: Test, level = 16) {
     'staged.json': JSON.stringify({ format: 1, rules }),
     secret: 'swordfish',
   })
-  await run(['init', '--example', '--feature-level', String(level)], { workingDirectory })
+  await run(['init', '--example'], { workingDirectory })
   const directory = path.join(workingDirectory, '.countersign')
+  await lowerLevel(directory, level)
   const client = await loneMachine(directory)
   const cs = (line: string, by = 'alice') =>
     run([...line.split(' '), '--as', by, '--yes'], { workingDirectory, client })

@@ -6,6 +6,7 @@ import { generateIdentity } from '../../../src/client/api/index.js'
 import { shownByReceipt } from '../../../src/domain/queries/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run } from '../terminal.js'
+import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
 
 const operators = [{ count: 2, group: 'operators' }]
 const careful = {
@@ -46,9 +47,8 @@ let count = 0
 
 async function foundedAt(level: number, ...options: readonly string[]) {
   const dir = path.join(workingDirectory, `cluster${++count}`)
-  await run(['init', '--example', ...options, '--dir', dir, '--feature-level', String(level)], {
-    workingDirectory,
-  })
+  await run(['init', '--example', ...options, '--dir', dir], { workingDirectory })
+  await lowerLevel(dir, level)
   const client = await loneMachine(dir)
   const { reads } = client.machine
   const cli = (line: string) =>

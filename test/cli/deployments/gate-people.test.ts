@@ -8,6 +8,7 @@ import { deploymentPath } from '../../../src/domain/deployments/index.js'
 import { openRevision, readClusterDirectory } from '../../../src/client/api/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
+import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
 
 const workingDirectory = t.testdir({ 'app.json': '{"limit": 1}' })
 const target = 'prod/shop'
@@ -22,9 +23,8 @@ const github = (actor: string, again = actor) => ({
 
 async function clusterAt(level: number) {
   const directory = path.join(workingDirectory, String(level))
-  await run(['init', '--example', '--dir', directory, '--feature-level', String(level)], {
-    workingDirectory,
-  })
+  await run(['init', '--example', '--dir', directory], { workingDirectory })
+  await lowerLevel(directory, level)
   const client = await loneMachine(directory, { certifies: false })
   await tick(client, directory)
   const cs = (words: readonly string[], environment = {}) =>

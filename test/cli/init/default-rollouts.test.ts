@@ -1,6 +1,6 @@
 // @slow
 /** What a new cluster lets one person undo, and what `--stages` adds. */
-import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { readdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { makeKeyRequest } from '../../../src/tasks/provisioning/key-request.js'
@@ -62,31 +62,13 @@ await t.test('init says which safe defaults a cluster lacks', async (t) => {
   ]) {
     await t.test(options, async (t) => t.strictSame(await lacking(t, options), []))
   }
-  await t.test('an older level', async (t) => {
-    t.match(await lacking(t, `${people} --public --feature-level 9`), [
-      /^under \/prod\/\*\*, a secret in plain text .* Raise the feature level to 13/,
-      /^under \/prod\/\*\*, an emergency may write a secret in plain text/,
-      /^under \/prod\/\*\*, one person cannot roll/,
-    ])
-  })
 })
 
-await t.test('the summary says where failing replicas undo a change', async (t) => {
-  const summaryOf = async (t: Test, options: string): Promise<string> => {
-    const { init, directory } = await setup(t)
-    await init(`${people} ${options}`)
-    const { genesis } = await readClusterDirectory(directory)
-    return briefGenesisLines(genesis).join('\n')
-  }
-  await t.test('at level 18', async (t) =>
-    t.match(
-      await summaryOf(t, '--low-risk /test/** --stages --feature-level 18'),
-      /fail with it, except under \/test/,
-    ),
-  )
-  await t.test('today', async (t) =>
-    t.match(await summaryOf(t, '--low-risk /test/**'), /fail with it\n/),
-  )
+await t.test('the summary says that failing replicas undo a change', async (t) => {
+  const { init, directory } = await setup(t)
+  await init(`${people} --low-risk /test/**`)
+  const { genesis } = await readClusterDirectory(directory)
+  t.match(briefGenesisLines(genesis).join('\n'), /fail with it\n/)
 })
 
 const noGrant = { error: { code: 'NO_GRANT' } }
@@ -119,12 +101,6 @@ await t.test('a majority of the detectors can roll back, and never one alone', a
   }
 })
 
-await t.test('at a level without `overlap`, a second change does not wait either', async (t) => {
-  const { activate, undo } = await found(t, '--example --feature-level 12')
-  await activate('--set /prod/a=1')
-  t.match(await undo('--set /prod/a=2'), noGrant)
-})
-
 await t.test(
   'a new cluster requires stages, and makes the key with which units report',
   async (t) => {
@@ -148,7 +124,6 @@ await t.test(
 await t.test('a draft with stages gets its reporter, and unfit options are refused', async (t) => {
   const { init, directory } = await setup(t)
   for (const [line, message] of [
-    ['--example --stages --feature-level 12', /needs feature level 13/],
     ['--example --draft founding.yaml', /Use --example or --draft, not both/],
     ['--genesis-file x.yaml --stages', /does not apply to a genesis file/],
     [`${people} --stages --path /**`, /cannot go out in stages/],
@@ -161,16 +136,6 @@ await t.test('a draft with stages gets its reporter, and unfit options are refus
     stderr: /--draft has no effect/,
   })
   t.ok((await readdir(directory)).includes('reporter.key.pem'))
-})
-
-await t.test('a genesis file with stages cannot found a cluster below their level', async (t) => {
-  const { init, workingDirectory } = await setup(t)
-  await init(`${people} --public --draft founding.yaml`)
-  const file = path.join(workingDirectory, 'founding.yaml')
-  await writeFile(file, (await readFile(file, 'utf8')).replace(/^ *secrets: sealed.*\n/gm, ''))
-  t.match(await init('--genesis-file founding.yaml --feature-level 12'), {
-    stderr: /rule config\/\S+ has `\S+`, and needs feature level 13/,
-  })
 })
 
 const emergency = 'propose --emergency --reason Down --set /prod/a=2'
@@ -193,9 +158,7 @@ for (const options of ['--example --stages', `${people} --stages`, `${people} --
 
 for (const options of [
   '--example --no-emergencies',
-  '--example --feature-level 5',
   `${people} --no-emergencies`,
-  `${people} --public --feature-level 5`,
   `${people} --low-risk /prod/**`,
 ]) {
   await t.test(`no emergency rule: init ${options}`, async (t) => {

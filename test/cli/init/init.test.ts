@@ -445,13 +445,3 @@ await t.test('init fails in a folder that cannot be written', skipAsRoot, async 
   const ran = await run(['init', '--example', '--dir', 'x'], { workingDirectory: folder })
   t.not(ran.exit, 0)
 })
-
-await t.test('a cluster can be founded for nodes of an older build', async (t) => {
-  const older = ['init', '--example', '--dir', 'older', '--feature-level']
-  t.equal((await run([...older, '2'], { workingDirectory: base })).exit, 0)
-  t.equal((await genesisOf(path.join(base, 'older'))).featureLevel, 2)
-  for (const level of ['0', 'two', '99']) {
-    const refused = await run([...older, level, '--json'], { workingDirectory: base })
-    t.match(refused.json, { ok: false, error: { code: 'USAGE' } }, level)
-  }
-})

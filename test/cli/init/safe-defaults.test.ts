@@ -53,11 +53,6 @@ await t.test('a genesis file is private unless it or an option says otherwise', 
   }
 })
 
-await t.test('a level without private clusters opens none unasked', async (t) => {
-  const { type } = await setup(t)
-  t.match(await type(`init ${people} --feature-level 17`), { exit: 2, stderr: /add --public/ })
-})
-
 const watched = { bake: { reports: { from: ['reporters'] } }, rollback: { plan: 'inverse' } }
 
 for (const [option, shares] of [
@@ -107,6 +102,7 @@ await t.test('a folder that exists is filled and not replaced, as a volume needs
 await t.test('a cluster as 0.6 made it gets all defaults by the advice of `status`', async (t) => {
   const cluster = await ProcessCluster.open({
     nodes: 1,
+    featureLevel: 18,
     async initOptions(folder) {
       const requests: string[] = []
       for (const id of founders) {
@@ -119,7 +115,7 @@ await t.test('a cluster as 0.6 made it gets all defaults by the advice of `statu
         '--low-risk=/staging/**',
         '--pipelines',
         '--public',
-        '--feature-level=18',
+        '--no-stages',
         '--yes',
       ]
     },

@@ -49,18 +49,19 @@ await t.test('founders see that a pipeline may need one human, and can decline t
     briefGenesisLines(usual).join('\n'),
     /a pipeline change .*\/deployments\/staging\/.* with 1 approval/,
   )
-  for (const [at, option] of ['--no-low-risk-pipelines', '--public --feature-level 15'].entries()) {
-    const genesis = await founded(`declined-${at}`, `--pipelines --low-risk /staging/ ${option}`)
-    t.same(genesis.floor, { config: 2, sys: 2, lowRisk: ['/staging/**'] })
-    t.match(briefGenesisLines(genesis)[0], /^Rules /)
-  }
+  const genesis = await founded(
+    'declined',
+    '--pipelines --low-risk /staging/ --no-low-risk-pipelines',
+  )
+  t.same(genesis.floor, { config: 2, sys: 2, lowRisk: ['/staging/**'] })
+  t.match(briefGenesisLines(genesis)[0], /^Rules /)
 })
 
 await t.test('the summary promises hotfixes only if genesis has their rule', (t) => {
   const older = { ...usual, policies: usual.policies.filter(({ name }) => name !== 'hotfixes') }
   t.match(briefGenesisLines(usual).join('\n'), /revoke for 1h\n +in an emergency/)
   t.match(briefGenesisLines(usual).join('\n'), 'production waits until 15m after')
-  t.match(briefGenesisLines(older).join('\n'), /revoke for 1h\n +pipelines may/)
+  t.match(briefGenesisLines(older).join('\n'), /Read all of it/)
   t.end()
 })
 
@@ -68,6 +69,7 @@ await t.test('anything else is shown whole', (t) => {
   const replacing = (old: string, text: string) =>
     JSON.parse(JSON.stringify(usual).replace(old, text)) as Genesis
   const edits: Record<string, Genesis> = {
+    'an older level': { ...usual, featureLevel: 18 },
     'a second key': {
       ...usual,
       keys: [...usual.keys, genesisKey('alice', generateSigner(), ['approve', 'propose'])],

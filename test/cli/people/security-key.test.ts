@@ -11,6 +11,7 @@ import {
 } from '../../core/signing/ssh/security-key-agent.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run, type TerminalOptions } from '../terminal.js'
+import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
 
 const people = ['alice', 'bob', 'carol'] as const
 type Name = (typeof people)[number]
@@ -24,10 +25,11 @@ async function agentsOf(t: Test) {
   }
 }
 
-async function office(t: Test, ...init: readonly string[]) {
+async function office(t: Test, featureLevel?: number) {
   const workingDirectory = t.testdir()
   const directory = path.join(workingDirectory, 'c')
-  await run(['init', '--example', '--dir', 'c', ...init], { workingDirectory })
+  await run(['init', '--example', '--dir', 'c'], { workingDirectory })
+  if (featureLevel !== undefined) await lowerLevel(directory, featureLevel)
   const client = await loneMachine(directory)
   const agents = await agentsOf(t)
   const as = (person: Name, line: string, more: Partial<TerminalOptions> = {}) =>
@@ -105,7 +107,7 @@ await t.test('with security keys', async (t) => {
 })
 
 await t.test('below feature level 10 the refusal names the level', async (t) => {
-  const { as } = await office(t, '--feature-level', '9')
+  const { as } = await office(t, 9)
   await as('bob', 'key new --from-ssh')
   for (const line of ['key add bob', vault()]) {
     const { stderr } = await as('alice', `${line} --yes`)

@@ -7,6 +7,7 @@ import { readRepositoryFile } from '../../support/repository.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
+import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
 
 const [, example = ''] =
   /```yaml\n([^]*?)```/.exec(readRepositoryFile('docs/guides/schemas.md')) ?? []
@@ -132,7 +133,8 @@ await t.test('a value that nodes would give up on does not pass', async (t) => {
 })
 
 await t.test('a cluster below level 12 is named as the obstacle', async (t) => {
-  await run(['init', '--example', '--dir', 'old', '--feature-level', '11'], { workingDirectory })
+  await run(['init', '--example', '--dir', 'old'], { workingDirectory })
+  await lowerLevel(path.join(workingDirectory, 'old'), 11)
   const old = { workingDirectory, client: await loneMachine(path.join(workingDirectory, 'old')) }
   const check = (file: string) => run(['schema', 'check', file, '--dir', 'old'], old)
   t.match((await check('chart/document.yaml')).stderr, /needs feature level 12.*at level 11/)

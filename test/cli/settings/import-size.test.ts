@@ -8,6 +8,7 @@ import { composePropose, generateIdentity } from '../../../src/client/api/index.
 import type { DiffView } from '../../../src/domain/queries/index.js'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
+import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
 
 const settings = (count: number): string =>
   Array.from({ length: count }, (_, n) => `POOL_${n}=${n}\n`).join('')
@@ -21,7 +22,8 @@ const workingDirectory = t.testdir({
 
 async function clusterAt(level: number) {
   const dir = ['--dir', `c${level}`]
-  await run(['init', '--example', '--feature-level', String(level), ...dir], { workingDirectory })
+  await run(['init', '--example', ...dir], { workingDirectory })
+  await lowerLevel(path.join(workingDirectory, `c${level}`), level)
   const client = await loneMachine(path.join(workingDirectory, `c${level}`))
   return (line: string, person = 'alice') =>
     run([...line.split(' '), '--as', person, ...dir], { workingDirectory, client })

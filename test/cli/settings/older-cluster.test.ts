@@ -4,6 +4,7 @@ import path from 'node:path'
 import t from 'tap'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
+import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
 
 const workingDirectory = t.testdir({
   mixed: {
@@ -23,9 +24,8 @@ const workingDirectory = t.testdir({
 
 async function foundedAt(level: number) {
   const dir = `level${level}`
-  await run(['init', '--example', '--dir', dir, '--feature-level', String(level)], {
-    workingDirectory,
-  })
+  await run(['init', '--example', '--dir', dir], { workingDirectory })
+  await lowerLevel(path.join(workingDirectory, dir), level)
   const client = await loneMachine(path.join(workingDirectory, dir))
   const cli = (line: string) =>
     run([...line.split(' '), '--dir', dir], { workingDirectory, client })

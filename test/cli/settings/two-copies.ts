@@ -5,6 +5,7 @@ import { generateIdentity, openSealedJson } from '../../../src/client/api/index.
 import type { Json } from '../../../src/core/signing/index.js'
 import { loneMachine, type LoneMachine } from '../lone-machine.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'
+import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
 
 export interface Copy {
   readonly home: string
@@ -28,9 +29,10 @@ export class Shop {
     this.identityFile = path.join(folder, 'shop.identity')
   }
 
-  static async open(folder: string, options: readonly string[] = []): Promise<Shop> {
+  static async open(folder: string, featureLevel?: number): Promise<Shop> {
     await mkdir(folder, { recursive: true })
-    await run(['init', '--example', '--dir', 'c', ...options], { workingDirectory: folder })
+    await run(['init', '--example', '--dir', 'c'], { workingDirectory: folder })
+    if (featureLevel !== undefined) await lowerLevel(path.join(folder, 'c'), featureLevel)
     const shop = new Shop(folder, await loneMachine(path.join(folder, 'c')))
     await shop.replaceIdentity()
     return shop

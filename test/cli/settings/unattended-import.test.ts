@@ -69,7 +69,7 @@ await t.test('a new certificate does not go without a key that may be new', asyn
 })
 
 await t.test('in an older cluster, a script passes over no secret either', async (t) => {
-  const old = await Shop.open(path.join(folder, 'old'), ['--feature-level', '15'])
+  const old = await Shop.open(path.join(folder, 'old'), 15)
   await old.seal('/prod/d/password', 'green-tea-1')
   const script = await old.copy('bob', '/prod/d/', 'shop.yaml')
   await script.write('password: green-tea-2\npool: 1\n')
@@ -106,7 +106,7 @@ await t.test('an edit that waits hides no drift, and a later edit drops none', a
 })
 
 await t.test('a job that prunes comes to rest when edit and drift share a layout', async (t) => {
-  const old = await Shop.open(path.join(folder, 'whole-layouts'), ['--feature-level', '15'])
+  const old = await Shop.open(path.join(folder, 'whole-layouts'), 15)
   const job = await old.copy('alice', '/prod/h/', 'shop.yaml')
   const bob = await old.copy('bob', '/prod/h/', 'shop.yaml')
   await job.write('z: 1\nb: 1\na: 1\n')
@@ -143,7 +143,7 @@ await t.test('a job that prunes fails if a skipped file keeps values alive', asy
 })
 
 await t.test('a job that prunes fails on a layout that it may not write', async (t) => {
-  const old = await Shop.open(path.join(folder, 'ruled'), ['--feature-level', '13'])
+  const old = await Shop.open(path.join(folder, 'ruled'), 13)
   const job = await old.copy('alice', '/prod/j/', 'shop.yaml')
   await job.write('c: 1\nb: 1\na: 1\n')
   await old.approve(await job.propose())

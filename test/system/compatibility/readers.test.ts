@@ -99,13 +99,9 @@ async function runExamples(t: Test, directory: string): Promise<void> {
 // A release refuses a genesis that states a later level.
 for (const how of level > releasedLevel ? ['raised to'] : ['founded at']) {
   await t.test(`${lastRelease} follows a cluster that was ${how} level ${level}`, async (t) => {
-    const options = [
-      '--example',
-      ...(how === 'raised to' ? [`--feature-level=${releasedLevel}`] : []),
-    ]
     const stage = await ProcessCluster.open({
       nodes: 1,
-      initOptions: () => Promise.resolve(options),
+      featureLevel: how === 'raised to' ? releasedLevel : level,
     })
     t.teardown(() => stage.close())
     const old = (line: string): Promise<string> => said(released, stage.directory, line)
@@ -199,24 +195,4 @@ await t.test(`a node of ${lastRelease} hears replicas that say what they run`, a
     view = await own('services')
   t.match(view, 'healthy: 3 replicas')
   t.match(JSON.parse(await own('deployments --json')), { result: { running: { length: 0 } } })
-})
-
-await t.test('a node of version 0.4 does not begin a new cluster by its older rules', async (t) => {
-  const released = programOf(await buildRelease('0.4.0'))
-  const folder = t.testdir()
-  const [first = '', second = ''] = loopbackHosts(2)
-  await said(released, folder, `key new --node node-2=${second}`)
-  await said(
-    programPath,
-    folder,
-    `init --example --feature-level=17 --dir=new --node node-1=${first} --node node-2/node-2.node-request.json --yes`,
-  )
-  await t.rejects(
-    said(released, folder, 'node --config=new/nodes/node-1/node.json'),
-    /feature level 17/,
-  )
-  await t.rejects(
-    said(released, folder, 'key ack --node new/enrolments/node-2.enrolment.json'),
-    /needsFeatureLevel/,
-  )
 })

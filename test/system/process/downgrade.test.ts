@@ -22,11 +22,7 @@ async function olderBuildIn(folder: string): Promise<string> {
 }
 
 await t.test('after the level was raised, an older build does not start', async (t) => {
-  const founding = ['--example', '--feature-level', String(featureLevelMax - 1)]
-  const stage = await ProcessCluster.open({
-    nodes: 1,
-    initOptions: () => Promise.resolve(founding),
-  })
+  const stage = await ProcessCluster.open({ nodes: 1, featureLevel: featureLevelMax - 1 })
   t.teardown(() => stage.close())
   const answer = await fetch(`http://${stage.cluster.file.nodes[0]?.status ?? ''}/status`)
   const { node } = (await answer.json()) as { readonly node: { readonly commit: string } }

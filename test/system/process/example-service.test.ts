@@ -25,14 +25,14 @@ function environmentOf(pid: string): string {
   }
 }
 
-async function example(t: Test, ...options: readonly string[]) {
+async function example(t: Test) {
   const cwd = t.testdir()
   const [host = ''] = loopbackHosts(1)
   const countersign = async (...words: readonly string[]): Promise<string> => {
     const { stdout, stderr } = await runProgram([...words, '--dir', '.countersign'], { cwd })
     return stdout + stderr
   }
-  await countersign('init', '--example', `--node=node-1=${host}`, ...options)
+  await countersign('init', '--example', `--node=node-1=${host}`)
   const program = path.join(distPath, 'cluster', 'start.js')
   return {
     cwd,
@@ -105,12 +105,3 @@ await t.test(
     await until(() => processes().length === 0)
   },
 )
-
-await t.test('a cluster from before trials starts without the service', async (t) => {
-  const { countersign, start } = await example(t, '--feature-level=15')
-  const started = start()
-  await started.printed('older than trials')
-  t.notMatch(await countersign('changes'), 'example service')
-  started.child.kill('SIGINT')
-  t.equal(await started.ended, 0)
-})

@@ -5,8 +5,8 @@ import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 
 await t.test('an older cluster guards its log, unless the operator opens it', async (t) => {
-  const initOptions = () => Promise.resolve(['--example', '--feature-level=14'])
-  const stage = await ProcessCluster.open({ nodes: 1, initOptions })
+  const featureLevel = 14
+  const stage = await ProcessCluster.open({ nodes: 1, featureLevel })
   t.teardown(() => stage.close())
   const warnings = async (): Promise<string> =>
     (await runProgram(['status', '--dir', stage.directory])).stderr

@@ -12,8 +12,8 @@ import { evaluateCluster } from '../../../src/domain/wording/review/index.js'
 await t.test(
   'a stopped reader is never healthy, and only one with a key fails the check',
   async (t) => {
-    const initOptions = () => Promise.resolve(['--example', '--feature-level', '15'])
-    const stage = await ProcessCluster.open({ initOptions })
+    const featureLevel = 15
+    const stage = await ProcessCluster.open({ featureLevel })
     t.teardown(() => stage.close())
     const { directory, client, cluster } = stage
     const { nodes, ca } = cluster.file

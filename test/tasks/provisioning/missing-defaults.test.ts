@@ -1,5 +1,5 @@
 import t from 'tap'
-import { featureLevelMax, type Rule } from '../../../src/core/approval/index.js'
+import type { Rule } from '../../../src/core/approval/index.js'
 import { missingDefaults } from '../../../src/tasks/provisioning/missing-defaults.js'
 
 type Fields = Partial<Rule>
@@ -51,7 +51,7 @@ const cases: readonly (readonly [name: string, rules: readonly Rule[], warnings:
 for (const [name, rules, warnings] of cases) {
   await t.test(name, async (t) => {
     const policies = [{ name: 'all', document: { format: 1, rules } }] as const
-    const found = missingDefaults({ policies, featureLevel: featureLevelMax })
+    const found = missingDefaults({ policies })
     t.strictSame(
       found.map((text, at) => text.slice(0, warnings[at]?.length)),
       warnings,

@@ -123,7 +123,7 @@ export function initialCluster(
   }))
   const example = exampleGenesisPlan(keys)
   const founding = sponsor === null ? example : withDishonest(example, sponsor)
-  const made = makeGenesis({ ...founding, featureLevel }, nodes, epochMs)
+  const made = { ...makeGenesis(founding, nodes, epochMs), featureLevel }
   const decoded = decodeGenesis(encodeCanonical(made as unknown as Json))
   if (decoded.kind === 'refused') throw new Error(decoded.refusal.message)
   founded.set(name, decoded)

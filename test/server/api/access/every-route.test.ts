@@ -6,7 +6,7 @@
 import t from 'tap'
 import { composeReadToken } from '../../../../src/client/api/index.js'
 import { askEverything, askMethod, leakIn, testThatNoneIsForgotten } from './every-route.js'
-import { serveCluster } from './served-cluster.js'
+import { serveClusterAt } from './served-cluster.js'
 
 const operators = (count: number) => [{ count, group: 'operators' }]
 const rule = { paths: ['/prod/**'], propose: { groups: ['operators'] }, need: operators(2) }
@@ -37,7 +37,7 @@ const workingDirectory = t.testdir({
     ],
   }),
 })
-const cluster = await serveCluster(workingDirectory, '--feature-level=15')
+const cluster = await serveClusterAt(15, workingDirectory)
 const { place: node, client, tried, countersign, propose, carry } = cluster
 
 const hidden = (name: string): readonly string[] => [

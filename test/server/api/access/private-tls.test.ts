@@ -10,7 +10,7 @@ import { composeReadToken } from '../../../../src/client/api/index.js'
 import { serveClusterWith } from './served-cluster.js'
 
 const { place, ca, carry, tried, readerOf, startEdge } = await serveClusterWith(
-  { COUNTERSIGN_HTTP_CONFIG: 'open' },
+  { environment: { COUNTERSIGN_HTTP_CONFIG: 'open' } },
   t.testdir(),
 )
 await carry('propose', '--title=Contact', '--set=/prod/shop/contact=canary')

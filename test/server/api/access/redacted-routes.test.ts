@@ -7,7 +7,7 @@ import t from 'tap'
 import { composeReadToken, connect } from '../../../../src/client/api/index.js'
 import { run } from '../../../cli/terminal.js'
 import { askEverything, leakIn, testThatNoneIsForgotten } from './every-route.js'
-import { serveCluster } from './served-cluster.js'
+import { serveClusterAt } from './served-cluster.js'
 
 const operators = (count: number) => [{ count, group: 'operators' }]
 const undo = {
@@ -20,7 +20,7 @@ const undo = {
 }
 const workingDirectory = t.testdir({ 'policy.json': JSON.stringify({ format: 1, rules: [undo] }) })
 // The cluster is raised later, so that the history is that of an earlier release.
-const cluster = await serveCluster(workingDirectory, '--feature-level=17')
+const cluster = await serveClusterAt(17, workingDirectory)
 const { place: node, client, tried, countersign, propose, carry } = cluster
 const set = (title: string, ...values: readonly string[]): readonly string[] => [
   'propose',

@@ -22,14 +22,23 @@ import { composeNode } from '../../../../src/server/start/compose.js'
 import { readKeyFile } from '../../../../src/core/signing/key-file.js'
 import { run, type Ran } from '../../../cli/terminal.js'
 import { noteWhatIsServed, type Place } from './every-route.js'
+import { lowerLevel } from '../../../../cluster/testing/harness/older-cluster.js'
 
 export function serveCluster(workingDirectory: string, ...initOptions: readonly string[]) {
   return serveClusterWith({}, workingDirectory, ...initOptions)
 }
 
+/** Serves an example cluster that an earlier release would have founded. */
+export function serveClusterAt(featureLevel: number, workingDirectory: string) {
+  return serveClusterWith({ featureLevel }, workingDirectory)
+}
+
 /** `environment` configures the node. */
 export async function serveClusterWith(
-  environment: Readonly<Record<string, string>>,
+  {
+    environment = {},
+    featureLevel,
+  }: { environment?: Readonly<Record<string, string>>; featureLevel?: number },
   workingDirectory: string,
   ...initOptions: readonly string[]
 ) {
@@ -47,6 +56,7 @@ export async function serveClusterWith(
   noteWhatIsServed()
   const [host = ''] = loopbackHosts(1)
   await countersign('init', '--example', ...initOptions, `--node=node-1=${host}`)
+  if (featureLevel !== undefined) await lowerLevel(inCluster(), featureLevel)
   const config = await loadNodeConfig({
     file: inCluster('nodes', 'node-1', 'node.json'),
     environment,

@@ -28,7 +28,7 @@ const environment = {
   COUNTERSIGN_ADVERTISE_PAGE: place.page,
   COUNTERSIGN_ACCESS_LOGIN_SECRET_FILE: path.join(workingDirectory, 'secret'),
 }
-const cluster = await serveClusterWith(environment, workingDirectory, '--private')
+const cluster = await serveClusterWith({ environment }, workingDirectory, '--private')
 const { carry, propose, countersign, tried, client } = cluster
 const { clusterId } = await cluster.readerOf('alice')
 
