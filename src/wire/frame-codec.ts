@@ -18,6 +18,7 @@ import {
   type ValueOf,
 } from './api/message.js'
 import { readerFinding } from './api/readers.js'
+import { readMode } from './api/reports.js'
 import { trialProgram } from './api/trials.js'
 import { envelope } from './api/values.js'
 import { configurationIdsMax, frameMessagesMax } from './limits.js'
@@ -161,7 +162,9 @@ const otherFrame = oneOf(() => peer.Frame, 'frame', 'The frame', {
   cosignature,
   consumers: message(() => peer.Consumers, {
     consumers: list(message(() => peer.Consumer, { name: text, prefix: text })),
-    modes: optional(list(message(() => peer.WatchMode, { prefix: text, readMode: text }))),
+    modes: optional(
+      list(message(() => peer.WatchMode, { prefix: text, mode: optional(readMode) })),
+    ),
   }),
   statement: message(() => peer.Statement, {
     envelope: named('The statement', envelope),

@@ -110,7 +110,7 @@ func TestClusterAUnitReportsWhatItHasApplied(t *testing.T) {
 	}
 	artifact := strings.Repeat("x", 5000) + "\x1b\U0001f600:1.4\n"
 	reporter := must(unit.NewReporter(ReportConfig{Reads: []string{"/prod/reported/"}, Every: 10 * time.Second, Artifact: artifact}))
-	equal(t, "the end of the artifact", reporter.labels[len(reporter.labels)-1].Value, strings.Repeat("x", 122)+"??:1.4")
+	equal(t, "the end of the artifact", reporter.config.Artifact, strings.Repeat("x", 250)+"??:1.4")
 	reporter.Refused(listedAt, "a is not set")
 	waiting, _ := reporter.unit()
 	equal(t, "has a problem", waiting["problem"] != nil, false)

@@ -12,11 +12,8 @@ import (
 )
 
 const (
-	whyBytesMax    = 500
-	labelLengthMax = 128
-	// A report may have 32 labels and 4,096 bytes of text. The rest is for its run, and for the label that a relay adds.
-	reportLabelsMax    = 31
-	reportTextBytesMax = 4041
+	whyBytesMax       = 500
+	artifactLengthMax = 256
 )
 
 // ReportConfig describes what a unit reads.
@@ -38,7 +35,6 @@ type ReportConfig struct {
 type Reporter struct {
 	client *Client
 	config ReportConfig
-	labels []*pb.Label
 	source string
 	wake   chan struct{}
 	done   chan struct{}
@@ -65,7 +61,7 @@ func (c *Client) NewReporter(config ReportConfig) (*Reporter, error) {
 		return nil, err
 	}
 	r := &Reporter{client: c, config: config, source: source, revision: config.Revision}
-	r.labels = labelsWithArtifact(c.reader, config)
+	r.config.Artifact = artifactOf(config)
 	r.wake, r.done = make(chan struct{}, 1), make(chan struct{})
 	go r.run()
 	return r, nil
@@ -163,10 +159,13 @@ func (r *Reporter) unit() (unit object, hasLeft bool) {
 	defer r.mutex.Unlock()
 	reader := r.client.reader
 	unit = object{"unit": reader.Unit, "reads": r.config.Reads, "revision": r.revision, "run": r.source}
-	if len(r.labels) > 0 {
-		unit["labels"] = mapped(r.labels, func(label *pb.Label) object {
+	if len(reader.Labels) > 0 {
+		unit["labels"] = mapped(reader.Labels, func(label *pb.Label) object {
 			return object{"name": label.Name, "value": label.Value}
 		})
+	}
+	if r.config.Artifact != "" {
+		unit["artifact"] = r.config.Artifact
 	}
 	if r.refusal != nil {
 		unit["problem"] = r.refusal
@@ -209,9 +208,8 @@ func problemOf(before object, kind string, revision uint64, why string) object {
 	return problem
 }
 
-// labelsWithArtifact cannot get a report refused: the text is reduced to printable ASCII, keeps its end, and is left
-// out unless it fits.
-func labelsWithArtifact(reader *pb.Reader, config ReportConfig) []*pb.Label {
+// artifactOf cannot get a report refused: the text is reduced to printable ASCII, and keeps its end.
+func artifactOf(config ReportConfig) string {
 	text := config.Artifact
 	if text == "" {
 		text = os.Getenv("COUNTERSIGN_ARTIFACT")
@@ -222,23 +220,8 @@ func labelsWithArtifact(reader *pb.Reader, config ReportConfig) []*pb.Label {
 		}
 		return c
 	}, strings.TrimSpace(text))
-	if len(text) > 2*labelLengthMax {
-		text = text[len(text)-2*labelLengthMax:]
+	if len(text) > artifactLengthMax {
+		return text[len(text)-artifactLengthMax:]
 	}
-	labels := append([]*pb.Label(nil), reader.Labels...)
-	for text != "" {
-		part := text
-		if len(part) > labelLengthMax {
-			part = part[:labelLengthMax]
-		}
-		labels, text = append(labels, &pb.Label{Name: "countersign/artifact", Value: part}), text[len(part):]
-	}
-	size := len(reader.Unit) + len(strings.Join(config.Reads, ""))
-	for _, label := range labels {
-		size += len(label.Name) + len(label.Value)
-	}
-	if len(labels) > reportLabelsMax || size > reportTextBytesMax {
-		return reader.Labels
-	}
-	return labels
+	return text
 }

@@ -6,7 +6,15 @@
  * `details` holds facts for programs. `details.requestId` identifies the request in the nodes' logs. UNREACHABLE names
  * every address that was tried.
  */
-import type { ChangeState, Hex16, Ms, Path, Reader, Revision } from '../../core/approval/index.js'
+import type {
+  ChangeState,
+  Hex16,
+  Ms,
+  Path,
+  Reader,
+  ReadMode,
+  Revision,
+} from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { Adoption, Turn, TurnQuestion } from '../../domain/rollouts/index.js'
 import type { AsyncSigner, Envelope, Json } from '../../core/signing/index.js'
@@ -232,6 +240,8 @@ export interface WatchOptions {
   readonly consumer?: string
   /** How a reader that sends no reports takes its values, such as `environment` (docs/reference/trials.md#the-review-of-services). */
   readonly readMode?: string
+  /** The same in full. */
+  readonly mode?: ReadMode
   /** Overrides the client's reader. If neither is set, `consumer` is the unit. */
   readonly reader?: Reader
   /**

@@ -251,7 +251,7 @@ async function* messages(
     ...(plan.proofs !== null && { receipts: plan.proofs.level, deflate: true }),
     ...(plan.proofs?.requiresLineage === true && { lineage: true }),
     ...(plan.consumer !== undefined && { consumer: plan.consumer }),
-    ...definedFields(plan, ['readMode', 'within']),
+    ...definedFields(plan, ['readMode', 'mode', 'within']),
     ...(plan.reader !== undefined && { reader: plan.reader }),
     ...(plan.everyStage === true && { everyStage: true }),
   })

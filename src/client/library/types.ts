@@ -97,7 +97,7 @@ interface Supervised {
   readonly isUnnamed?: boolean
   /** Earlier sets of prefixes, from whose caches it may start. */
   readonly readBefore?: readonly (readonly string[])[] | undefined
-  /** Labels that only its reports carry. */
-  readonly labels: NonNullable<Reader['labels']>
+  /** True if a change only sends the program a signal, and no local port serves it. */
+  readonly isOnlySignalled: boolean
   readonly readMode?: ReadMode
 }

@@ -1,5 +1,5 @@
 /** Connects a unit of the library or of `exec` with the cluster and with its cache. */
-import { writeReadMode, type Reader, type ReadMode } from '../../core/approval/index.js'
+import { fitReadMode, type Reader, type ReadMode } from '../../core/approval/index.js'
 import { pause } from '../../base/backoff.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
@@ -190,14 +190,14 @@ export class UnitSource {
     const { startWithinMs: deadlineMs = usualStartMs } = options
     const [{ client }, { signal }] = [this.#opened, this.#stop]
     const { prefix, within } = rangeOf(prefixes)
-    const readMode =
-      this.reporter || role.supervised?.isUnnamed ? undefined : writeReadMode(this.#readMode())
+    const mode =
+      this.reporter || role.supervised?.isUnnamed ? undefined : fitReadMode(this.#readMode())
     const { running } = this.unit.record
     return new Feed({
       client,
       upstreams,
       signal,
-      watch: { prefix, ...definedFields({ within, reader, consumer: options.service, readMode }) },
+      watch: { prefix, ...definedFields({ within, reader, consumer: options.service, mode }) },
       // A job lists again, because a watch would not say that a stored path has since been restricted.
       stored: running && role.supervised?.isJob === true ? { ...running, isWhole: false } : running,
       seen: trust && kept?.received,
@@ -242,7 +242,12 @@ export class UnitSource {
     const { options, role } = this.#parts
     const { service, identity } = options
     const hasIdentity = identity !== undefined
-    return { kind: 'library', hasIdentity, service, ...role.supervised?.readMode }
+    return {
+      kind: 'library',
+      hasIdentity,
+      ...definedFields({ service }),
+      ...role.supervised?.readMode,
+    }
   }
 
   #newReporter(): Reporter | undefined {
@@ -250,14 +255,14 @@ export class UnitSource {
     const { report = false, health, artifact } = options
     const { supervised, listener, healthChanged, secrets } = role
     if (report === false || reader === undefined || supervised?.isJob === true) return undefined
-    const labels = [...(reader.labels ?? []), ...(supervised?.labels ?? [])]
     return new Reporter({
       client: this.#parts.aside.client,
       reads: prefixes,
       readMode: this.#readMode(),
       artifact,
       key,
-      reader: { ...reader, ...(labels.length > 0 && { labels }) },
+      reader,
+      isOnlySignalled: supervised?.isOnlySignalled,
       everyMs: report === true ? undefined : report.everyMs,
       health: health && { ask: health },
       ...(healthChanged && { healthChanged }),

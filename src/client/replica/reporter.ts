@@ -4,26 +4,20 @@
  */
 import { randomBytes } from 'node:crypto'
 import {
-  driftedLabel,
+  artifactOf,
+  fitReadMode,
+  limits,
   reasonOf,
-  restartDueLabel,
-  unreadyLabel,
-  waitingLabel,
-  withArtifact,
-  withAttempt,
-  withGaps,
-  withLabel,
-  withReadMode,
-  withTurn,
-  writtenLabel,
   type Reader,
   type ReadMode,
   type ReportBody,
+  type ReportDetails,
   type ReportedAttempt,
   type ReportedTurn,
   type UnitProblem,
   type UnitReport,
 } from '../../core/approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import { maxOf } from '../../base/lists.js'
@@ -46,6 +40,7 @@ export interface ReporterOptions {
   readonly reader: Reader
   readonly reads: readonly string[]
   readonly readMode?: ReadMode | undefined
+  readonly isOnlySignalled?: boolean | undefined
   /** The image or version that the program runs. */
   readonly artifact?: string | undefined
   /** Without a key the reports are plain, which only an edge on the same machine accepts. */
@@ -98,6 +93,8 @@ export class Reporter {
   readonly #everyMs: number
   readonly #runId = randomBytes(16).toString('hex')
   readonly #dates: ReportDates
+  /** The details that never change. */
+  readonly #constant: ReportDetails
   readonly #stop = new AbortController()
   /** Aborted when there is something new to report. */
   #wake = new AbortController()
@@ -124,6 +121,11 @@ export class Reporter {
     const steadyMs = (): number => this.#clock.now()
     const wallMs = (): number => this.#clock.wallMs?.() ?? steadyMs()
     this.#dates = new ReportDates({ steadyMs, wallMs }, this.#runId)
+    this.#constant = definedFields({
+      artifact: artifactOf(options.artifact ?? '') || undefined,
+      readMode: options.readMode && fitReadMode(options.readMode),
+      isOnlySignalled: ifTrue(options.isOnlySignalled),
+    })
   }
 
   get isRefused(): boolean {
@@ -200,7 +202,7 @@ export class Reporter {
     this.#wake.abort()
   }
 
-  /** Drift is a label and not a problem, because the nodes would blame a change for a problem. */
+  /** Drift is no `problem`, because the nodes would blame a change for a problem. */
   setDrifted(isDrifted: boolean): void {
     if (isDrifted === (this.#driftedAt !== undefined)) return
     this.#driftedAt = isDrifted ? this.#clock.now() : undefined
@@ -280,11 +282,9 @@ export class Reporter {
   }
 
   async #send(how: Parameters<CountersignClient['report']>[1], hasLeft: boolean): Promise<void> {
-    const { client, key, refused, artifact = '' } = this.#options
+    const { client, key, refused } = this.#options
     try {
-      // The artifact comes last, so that it takes no room from anything else.
-      const unit = withArtifact(await this.#unit(hasLeft), artifact)
-      const plain = { everyMs: this.#everyMs, units: [unit] }
+      const plain = { everyMs: this.#everyMs, units: [await this.#unit(hasLeft)] }
       if (key === undefined) await client.report(plain, how)
       else {
         await this.#dates.send(async (date) =>
@@ -310,10 +310,9 @@ export class Reporter {
   }
 
   async #unit(hasLeft: boolean): Promise<UnitReport> {
-    const { reader, reads, readMode, isOnce = false } = this.#options
-    const { revision, heldBack = [], ahead = [], isRestartDue = false } = this.#state
-    const unverified = (this.#options.skipped?.() ?? []).map((one) => one.revision)
-    const skipped = [...unverified, ...(this.#state.skipped ?? [])]
+    const { reader, reads, isOnce = false } = this.#options
+    const { revision, heldBack = [] } = this.#state
+    const details = this.#details()
     const own = this.#dated(this.#state.problem)
     const unwell = this.#dated(this.#unwell)
     // A change that is left out may stay so for long, and must not hide that the service is down.
@@ -323,7 +322,7 @@ export class Reporter {
       own === undefined || unwell === undefined || own.kind === 'failing'
         ? (own ?? unwell)
         : { ...unwell, revision: Math.max(unwell.revision, isHeldBack ? 0 : own.revision) }
-    const state: UnitReport = {
+    return {
       unit: reader.unit,
       reads,
       revision,
@@ -331,26 +330,28 @@ export class Reporter {
       ...(!isOnce && { run: this.#runId }),
       ...(problem && { problem: { ...problem, why: await this.#shown(problem.why ?? '') } }),
       ...(hasLeft && { presence: 'left' }),
+      ...this.#constant,
+      ...details,
     }
-    const report = readMode === undefined ? state : withReadMode(state, readMode)
-    if (this.#state.isWaiting === true) return withLabel(report, waitingLabel, 'yes')
-    const inTurn = withGaps(
-      withTurn(withAttempt(report, this.#state.attempt), this.#turn),
-      'ahead',
-      ahead,
-    )
-    const lacking = withGaps(withGaps(inTurn, 'held-back', heldBack), 'skipped', skipped)
-    return this.#withNotes(isRestartDue ? withLabel(lacking, restartDueLabel, 'yes') : lacking)
   }
 
-  /** These labels come last, so that they take no room from those on which rollouts depend. */
-  #withNotes(given: UnitReport): UnitReport {
-    const report = this.#isOnlyWritten ? withLabel(given, writtenLabel, 'yes') : given
-    const at = this.#driftedAt
-    const noted =
-      at === undefined ? report : withLabel(report, driftedLabel, String(this.#dates.timeAt(at)))
-    const whole = this.#unready === null ? noted : withLabel(noted, unreadyLabel, this.#unready)
-    return withGaps(whole, 'early', this.#state.early ?? [])
+  #details(): ReportDetails {
+    const { isWaiting, heldBack, skipped = [], ahead, early, attempt, isRestartDue } = this.#state
+    if (isWaiting === true) return { isWaiting }
+    const unverified = (this.#options.skipped?.() ?? []).map(({ revision }) => revision)
+    const turn = this.#turn
+    return definedFields({
+      heldBack: newestOf(heldBack),
+      skipped: newestOf([...unverified, ...skipped]),
+      ahead: newestOf(ahead),
+      early: newestOf(early),
+      turn: turn?.alone ? { ...turn, alone: turn.alone.slice(-limits.reportRevisionsMax) } : turn,
+      comparison: attempt,
+      isRestartDue: ifTrue(isRestartDue),
+      isOnlyWritten: ifTrue(this.#isOnlyWritten),
+      driftedAt: this.#driftedAt === undefined ? undefined : this.#dates.timeAt(this.#driftedAt),
+      unready: this.#unready === null ? undefined : reasonOf(this.#unready),
+    })
   }
 
   #dated(given: DatedProblem | undefined): UnitProblem | undefined {
@@ -367,6 +368,11 @@ export class Reporter {
     return this.#reason.shown
   }
 }
+
+const ifTrue = (value: boolean | undefined): true | undefined => value === true || undefined
+
+const newestOf = (revisions: readonly number[] = []): readonly number[] | undefined =>
+  revisions.length === 0 ? undefined : revisions.slice(-limits.reportRevisionsMax)
 
 function isSameProblem(a: UnitProblem | undefined, b: typeof a): boolean {
   return a?.kind === b?.kind && a?.revision === b?.revision && a?.why === b?.why

@@ -19,27 +19,15 @@ export { decodeBody, type SignedBody } from './bodies/decode-body.js'
 export { validateCheckReport } from './bodies/check.js'
 export { decodeReadToken, decodeReport, decodeSamples } from './bodies/unlogged.js'
 export { decodePlainReport, reasonOf, textBytesOf } from './bodies/report.js'
-export {
-  artifactIn,
-  driftedLabel,
-  attemptOf,
-  gapsIn,
-  processesLabel,
-  withArtifact,
-  withAttempt,
-  type ReportedAttempt,
-  restartDueLabel,
-  stoppedLabel,
-  turnOf,
-  unwrittenEnd,
-  unreadyLabel,
-  waitingLabel,
-  withGaps,
-  withLabel,
-  withTurn,
-  writtenLabel,
-  type ReportedTurn,
-} from './report-labels.js'
+export { artifactOf, attemptHealths, detailNames, unwrittenEnd } from './bodies/report-details.js'
+export { fitReadMode, isReadMode, parseReadMode, placesOf } from './bodies/read-mode.js'
+export type {
+  FileInput,
+  ReadMode,
+  ReportDetails,
+  ReportedAttempt,
+  ReportedTurn,
+} from './report-types.js'
 export {
   clockPath,
   featureLevelMax,
@@ -156,16 +144,6 @@ export {
   writeSealedFor,
 } from './sealing.js'
 export { binaryMark, isBinary, isSealedBinary } from './sealed-binary.js'
-export {
-  parseReadMode,
-  placesOf,
-  readModeLengthMax,
-  readModeTextIn,
-  withReadMode,
-  writeReadMode,
-  type FileInput,
-  type ReadMode,
-} from './read-mode.js'
 export { isSealedJson, jsonMark } from './sealed-json.js'
 
 // Staged rollouts.

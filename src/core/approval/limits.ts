@@ -248,11 +248,17 @@ export const limits = {
   reportReadsMax: 32,
   /** `why` of a replica's problem. */
   reportWhyBytesMax: 500,
+  /** `artifact` of a reported replica. Our programs send its end. */
+  reportArtifactBytesMax: 256,
+  /** Each list of revisions in a reported replica. Our programs send the newest. Unlisted. */
+  reportRevisionsMax: 32,
+  /** `readMode` of a reported replica, as JSON. A file agent leaves out the inputs that do not fit. */
+  readModeBytesMax: 4096,
   /** Labels of a reader or a reported replica. Exceeded: `BODY_INVALID`; over HTTP, `INPUT_INVALID`. */
   readerLabelsMax: 32,
   /** Characters of its `unit`, `run`, and each label's name and value. Exceeded: the same. */
   readerTextMax: 128,
-  /** All texts of one reported replica together. So it always fits into a batch. */
+  /** The name, labels, paths and `run` of one reported replica together. So it always fits into a batch. */
   reportedUnitBytesMax: 4096,
   /** Shortest `after` of an autopilot. A voter that was silent for less time may just be restarting. */
   autopilotAfterMsMin: 60 * 1000,

@@ -4,6 +4,7 @@
  *
  * `Ms` is log time (the cluster's agreed clock) in milliseconds since the Unix epoch. `Revision` is a log index.
  */
+import type { ReportDetails } from './report-types.js'
 import type { UnitRecord } from './unit-record.js'
 import type { Json } from '../signing/json.js'
 
@@ -327,7 +328,7 @@ export interface UnitProblem {
 }
 
 /** What one unit says of itself. */
-export interface UnitReport extends Reader {
+export interface UnitReport extends Reader, ReportDetails {
   /** The prefixes and paths that it reads, as a watch names them. */
   readonly reads: readonly string[]
   /** It runs with everything that was delivered to it up to this revision. */

@@ -5,7 +5,7 @@ import { applyV8Settings } from '../../base/v8-settings.js'
 import { workDone } from '../../base/work-done.js'
 import { openUnit, type UnitOptions } from '../../client/library/open-config.js'
 import { freshText, isOutage } from '../../client/api/follow/index.js'
-import { flagFoldersOf, liveInputsOf } from '../../domain/flags/index.js'
+import { flagFoldersOf } from '../../domain/flags/index.js'
 import type { LocalPort } from '../local-port/index.js'
 import { newToken, variablesOfPort, type ServeAddress } from '../serve-address.js'
 import { Bystanders } from './bystanders.js'
@@ -86,12 +86,12 @@ async function supervise(options: RunOptions, port: LocalPort | undefined): Prom
         isUnnamed: options.leftOut !== undefined,
         restarts: restarts || port !== undefined,
         takesTurns: options.spreadMs !== 0,
-        labels: isDelivered ? [] : [{ name: 'countersign/on-change', value: onChange }],
+        isOnlySignalled: !isDelivered,
         readMode: {
           kind: 'environment',
           hasIdentity: options.identity !== undefined,
           allowed: options.allowed,
-          ...(port && { inputs: liveInputsOf(restarts ? flagFoldersOf(prefixes) : prefixes) }),
+          ...(port && { live: restarts ? flagFoldersOf(prefixes) : prefixes }),
         },
       },
     },

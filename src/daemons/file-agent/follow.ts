@@ -1,6 +1,7 @@
 /** Runs the agent: reads the configuration, follows it, and hands it to the plan's installer. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { writeReadMode } from '../../core/approval/index.js'
+import { fitReadMode } from '../../core/approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { watchedIn, type Range } from '../../base/prefixes.js'
 import { isOutage, staleError, type Upstreams } from '../../client/api/follow/index.js'
@@ -89,7 +90,7 @@ async function follow(options: AgentOptions): Promise<void> {
       ...range,
       consumer: plan.service,
       reader,
-      ...(options.key === undefined && { readMode: writeReadMode(readModeOf(plan)) }),
+      ...(options.key === undefined && definedFields({ mode: fitReadMode(readModeOf(plan)) })),
     },
     stored: outage && storedValues(options, range),
     seen: outage && memory.configuration?.revision,

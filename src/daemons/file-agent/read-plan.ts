@@ -22,7 +22,7 @@ import { parseHealthUrl, type HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'
 import { checkPrefixes } from '../../domain/formats/settings/several-prefixes.js'
 import { escapeNames } from './escape-names.js'
-import { liveInputsIn, readServe, type ServePlan } from './serve-plan.js'
+import { livePlacesIn, readServe, type ServePlan } from './serve-plan.js'
 import { parseTemplate, type Template } from './template.js'
 import { wholeFile, type WholeFile } from './whole-file.js'
 import { notAList, programIn, resolvePath, wordsOf } from './plan-fields.js'
@@ -77,16 +77,12 @@ export const templatesOf = ({ files, serve }: Pick<Plan, 'files' | 'serve'>): re
 export function readModeOf(plan: Plan): ReadMode {
   const { service, identities, files, serve } = plan
   const ofFiles = files.map(({ template }) => template)
-  const inputs = [
-    ...templatesOf(plan).flatMap((template) => template.inputs),
-    ...(serve ? liveInputsIn(serve, ofFiles) : []),
-  ]
   return {
     kind: 'files',
     service,
     hasIdentity: identities !== undefined,
-    readsLongLists: true,
-    inputs,
+    inputs: templatesOf(plan).flatMap((template) => template.inputs),
+    ...(serve && { live: livePlacesIn(serve, ofFiles) }),
   }
 }
 

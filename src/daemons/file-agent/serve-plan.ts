@@ -3,8 +3,8 @@ import { readFile } from 'node:fs/promises'
 import { systemCodeOf } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
-import { isAtOrBelow, type FileInput } from '../../core/approval/index.js'
-import { flagFoldersOf, liveInputsOf } from '../../domain/flags/index.js'
+import { isAtOrBelow } from '../../core/approval/index.js'
+import { flagFoldersOf } from '../../domain/flags/index.js'
 import type { Fields } from '../../domain/formats/index.js'
 import { checkPrefixes } from '../../domain/formats/settings/several-prefixes.js'
 import { newToken, parseServeAddress, type ServeAddress } from '../serve-address.js'
@@ -40,20 +40,18 @@ export function readServe(fields: Fields, folder: string): ServePlan {
 }
 
 /** Returns what reaches the program without a reload: all that is served, or at least the flags, unless a file has it too. */
-export function liveInputsIn(
+export function livePlacesIn(
   { prefixes }: ServePlan,
   ofFiles: readonly Template[],
-): readonly FileInput[] {
+): readonly string[] {
   const isLive = (place: string): boolean =>
     ofFiles.every(
       ({ reads, leftOut = [] }) =>
         leftOut.includes(place) ||
         !reads.some((read) => isAtOrBelow(read, place) || isAtOrBelow(place, read)),
     )
-  return liveInputsOf(
-    prefixes.flatMap((prefix) =>
-      isLive(prefix) ? prefix : flagFoldersOf([prefix]).filter(isLive),
-    ),
+  return prefixes.flatMap((prefix) =>
+    isLive(prefix) ? prefix : flagFoldersOf([prefix]).filter(isLive),
   )
 }
 

@@ -3,7 +3,7 @@ import { isLayoutPath, listOfPart, pathOfName, placesOf } from '../../core/appro
 import { failure } from '../../base/failures.js'
 import { covers } from '../../base/prefixes.js'
 import { sealedIn } from '../../client/api/secrets/sealed-mark.js'
-import { flagFoldersOf, withoutFlags } from '../../domain/flags/index.js'
+import { flagFoldersOf } from '../../domain/flags/index.js'
 import type { FindingPlace } from '../../domain/wording/review/index.js'
 import {
   formatOf,
@@ -48,7 +48,8 @@ export function wholeFile(file: WholeFile): Template {
       {
         from,
         ...(shared && { shared }),
-        as: omitsFlags ? form + withoutFlags : form,
+        as: form,
+        omitsFlags,
         isOptional: file.allowEmpty,
       },
     ],

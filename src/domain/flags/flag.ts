@@ -67,3 +67,6 @@ export function readTargeted({
 function isPercent(value: Json): value is number {
   return typeof value === 'number' && value >= 0 && value <= 100
 }
+
+export const flagFoldersOf = (prefixes: readonly string[]): readonly string[] =>
+  prefixes.flatMap((prefix) => [prefix + flagsFolder, prefix + publicFlagsFolder])

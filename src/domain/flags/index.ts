@@ -7,16 +7,9 @@ export {
   type Evaluated,
   type Evaluator,
 } from './evaluate.js'
-export { flagsFolder, hasVariants, publicFlagsFolder } from './flag.js'
+export { flagFoldersOf, flagsFolder, hasVariants, publicFlagsFolder } from './flag.js'
 export type { Rule, Targeted } from './flag.js'
 export { joinFolder, type KnownValues } from './folder.js'
-export {
-  withoutFlags,
-  flagFoldersOf,
-  isLiveInput,
-  liveInputsOf,
-  livePlacesOf,
-} from './live-places.js'
 export { findMalformed, foldersAround, type MalformedFlag } from './malformed.js'
 export {
   flagKeyOf,

@@ -1,6 +1,6 @@
 /** Tells the harm of a change from an accident that came during it, by comparing the units of one service. */
 import type { Ms, Revision } from '../../core/approval/index.js'
-import { isAwaitingTurn } from './own-labels.js'
+import { isAwaitingTurn } from './known-unit.js'
 import { provenMs, settleMsOf, triedRevisionOf } from './services.js'
 import { keepsOldValues, type Standing } from './standing.js'
 import type { KnownUnit, Trouble } from './types.js'

@@ -1,10 +1,8 @@
 /** Answers "is it live?" for one change. */
-import { gapsIn } from '../../core/approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
 import type { History } from './blame.js'
-import { isOnlyWritten } from './own-labels.js'
 import { explainQueues } from './queue-wait.js'
 import { Reach, type DeliveredChange } from './reach.js'
 import { isSettling, survivorsOf } from './recovery.js'
@@ -39,13 +37,12 @@ export function* adoptionOf(
   const counts = countsOf(present)
   const written = yield* filterInSteps(
     present,
-    ({ state, unit }) => state === 'applied' && isOnlyWritten(unit),
+    ({ state, unit }) => state === 'applied' && unit.isOnlyWritten === true,
   )
   const early = yield* filterInSteps(
     rolledBackAt === undefined ? present : [],
     ({ state, unit }) =>
-      state === 'unreached' &&
-      gapsIn(unit, 'early')?.includes(delivery.moves[0]?.index ?? 0) === true,
+      state === 'unreached' && unit.early?.includes(delivery.moves[0]?.index ?? 0) === true,
   )
   // A unit that is gone is not waited for. It is still named, unless another has replaced it.
   const counted = new Set<KnownUnit>()

@@ -1,12 +1,10 @@
 /** Says how long a change without stages will take to reach the units that read it. */
-import { parseReadMode, readModeTextIn } from '../../core/approval/index.js'
 import { groupInSteps } from '../../base/lists-in-steps.js'
 import { covers } from '../../base/prefixes.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
 import { lengthText } from '../../base/time-text.js'
 import { counted } from '../../base/wording.js'
-import { livePlacesOf } from '../flags/index.js'
-import { isOnlyWritten, isRestartDue, roleOf, serviceOf } from './own-labels.js'
+import { takesAtRestart, roleOf, serviceOf } from './known-unit.js'
 import type { TurnTimes } from './turn-times.js'
 import type { KnownUnit } from './types.js'
 
@@ -56,14 +54,14 @@ export function* explainArrival(
 function wayOf(unit: KnownUnit, paths: readonly string[]): keyof typeof withoutTurns | 'in turns' {
   if (unit.presence !== 'reporting' || unit.problem?.kind === 'silent') return 'unknown'
   if (takesLive(unit, paths)) return 'live'
-  if (isRestartDue(unit) || isOnlyWritten(unit)) return 'at a restart'
-  const [kind] = readModeTextIn(unit.labels).split(' ', 1)
+  if (takesAtRestart(unit) || unit.isOnlyWritten === true) return 'at a restart'
+  const kind = unit.readMode?.kind
   if (kind === 'library') return 'in place'
   return kind === 'environment' || kind === 'files' ? 'in turns' : 'unknown'
 }
 
-function takesLive({ labels, reads }: KnownUnit, paths: readonly string[]): boolean {
-  const live = livePlacesOf(parseReadMode(readModeTextIn(labels)))
+function takesLive({ readMode, reads }: KnownUnit, paths: readonly string[]): boolean {
+  const live = readMode?.live ?? []
   const own = live.length === 0 ? [] : paths.filter((path) => covers(reads, path))
   return own.length > 0 && own.every((path) => covers(live, path))
 }

@@ -1,11 +1,11 @@
 /** Gives every service that reads a change a unit in its first stage, however small the service is. */
-import { appliedByDefault, limits, turnOf, type Id } from '../../core/approval/index.js'
+import { appliedByDefault, limits, type Id } from '../../core/approval/index.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
 import { firstOf, isLive, nameOf, sharedNamesOf } from './candidates.js'
 import { isCured, isOutage, needsCure } from './cure.js'
-import { isAwaitingTurn, roleOf, serviceOf } from './own-labels.js'
+import { isAwaitingTurn, roleOf, serviceOf } from './known-unit.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
 import { allOf, type Reporters } from './stage-evidence.js'
@@ -42,7 +42,7 @@ export function* namesForServices(
       (one) => one.unit.problem === undefined && !one.hasOlderProblem && !needsCure(one),
     )
     // Units that wait behind a failing one could not try the change until that one has it.
-    const isQueued = healthy.some(({ unit }) => turnOf(unit)?.state === 'waiting')
+    const isQueued = healthy.some(({ unit }) => unit.turn?.state === 'waiting')
     const unhealthy = service.filter((one) => needsCure(one) && !one.unit.isReplaced)
     // One that is down between two restarts comes back under its name.
     const isWanted = (one: Standing): boolean => isQueued || isLive(one)

@@ -2,7 +2,7 @@
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { isFailing, isJob, isLost } from './accidents.js'
-import { serviceOf } from './own-labels.js'
+import { serviceOf } from './known-unit.js'
 import type { Standing } from './standing.js'
 import { allOf, isEnough, type Reporters } from './stage-evidence.js'
 

@@ -5,6 +5,7 @@
 import type { Id, Ms, UnitReport } from '../../core/approval/index.js'
 import { maxOf } from '../../base/lists.js'
 import { isHeldBack } from './held-back.js'
+import type { Details } from './report-labels.js'
 import type { Cure, KnownUnit, Problem, Trouble } from './types.js'
 
 /** One signing process. `…Tick` is a time on the registry's listening clock, which stops while its process does. */
@@ -54,6 +55,7 @@ export interface Entry {
   readonly weight: number
   readonly run: Run
   report: UnitReport
+  details: Details
   everyMs: number
   /** The node that passed on the latest report; null if it came directly. */
   through: string | null
@@ -125,7 +127,9 @@ export function problemOf(entry: Entry): KnownUnit['problem'] {
   if (state === 'silent' && relay === null) {
     return { kind: 'silent', revision: report.revision, since: heardAt + everyMs }
   }
-  return isHeldBack(report, problem) ? (death?.problem ?? problem) : (problem ?? death?.problem)
+  return isHeldBack(entry.details, problem)
+    ? (death?.problem ?? problem)
+    : (problem ?? death?.problem)
 }
 
 export function knownOf(entry: Entry): KnownUnit {
@@ -151,7 +155,7 @@ export function knownOf(entry: Entry): KnownUnit {
   if (run.cure !== undefined) known.cure = run.cure
   if (run.stops.length > 0) known.stops = run.stops
   if (run.service.isSettling(entry)) known.isSettling = true
-  return known
+  return Object.assign(known, entry.details)
 }
 
 /** Counts the runs that have been heard since the latest of them began. The others have ended. */

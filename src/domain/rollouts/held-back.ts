@@ -1,20 +1,18 @@
 /** A unit that holds a change back refuses that one change, and is an ordinary unit for all others (docs/reference/delivery.md). */
-import { gapsIn, turnOf, type Revision, type UnitReport } from '../../core/approval/index.js'
+import type { Revision } from '../../core/approval/index.js'
 import type { KnownUnit, Problem } from './types.js'
 
 /** Reports whether the problem is only that a change is held back. */
 export function isHeldBack(
-  unit: Pick<UnitReport, 'labels'>,
+  unit: Pick<KnownUnit, 'heldBack'>,
   problem: Problem | undefined,
 ): boolean {
-  return (
-    problem?.kind === 'refused' && gapsIn(unit, 'held-back')?.includes(problem.revision) === true
-  )
+  return problem?.kind === 'refused' && unit.heldBack?.includes(problem.revision) === true
 }
 
 /** A unit that has passed a stop with a change, or with its rollback, runs that although its revision is older. */
 export function withAhead(unit: KnownUnit, at = 0, rolledBackAt = 0): KnownUnit {
-  const ahead = gapsIn(unit, 'ahead')
+  const { ahead } = unit
   const revision = ahead && [rolledBackAt, at].find((one) => ahead.includes(one))
   return revision !== undefined && revision > unit.revision ? { ...unit, revision } : unit
 }
@@ -22,13 +20,11 @@ export function withAhead(unit: KnownUnit, at = 0, rolledBackAt = 0): KnownUnit 
 /** Returns the unit as it stands with the change that was delivered to it at this revision. */
 export function asSeenFrom(at: Revision | undefined, known: KnownUnit): KnownUnit {
   // A rollback would not help a unit that cannot verify the change, so that one is only behind.
-  const isSkipped = at !== undefined && gapsIn(known, 'skipped')?.includes(at) === true
+  const isSkipped = at !== undefined && known.skipped?.includes(at) === true
   const unit = isSkipped ? { ...known, revision: Math.min(known.revision, at - 1) } : known
   if (!isSkipped && hasGivenUp(unit)) {
     const { problem: _problem, trouble: _trouble, ...ordinary } = unit
-    return at !== undefined && gapsIn(unit, 'held-back')?.includes(at) === true
-      ? asHolding(at, unit)
-      : ordinary
+    return at !== undefined && unit.heldBack?.includes(at) === true ? asHolding(at, unit) : ordinary
   }
   return asHolding(at, unit)
 }
@@ -36,14 +32,11 @@ export function asSeenFrom(at: Revision | undefined, known: KnownUnit): KnownUni
 /** True if its problem is a change that it has tried and left out. That stops the turns of this one change. */
 function hasGivenUp(unit: KnownUnit): boolean {
   const { kind, revision = 0 } = unit.problem ?? {}
-  return (
-    (kind === 'refused' || kind === 'reverted') &&
-    gapsIn(unit, 'skipped')?.includes(revision) === true
-  )
+  return (kind === 'refused' || kind === 'reverted') && unit.skipped?.includes(revision) === true
 }
 
 function asHolding(at: Revision | undefined, unit: KnownUnit): KnownUnit {
-  const heldBack = gapsIn(unit, 'held-back')
+  const { heldBack } = unit
   if (heldBack === undefined || unit.problem === undefined || unit.problem.kind === 'silent')
     return unit
   const { problem, trouble: _trouble, ...healthy } = unit
@@ -59,5 +52,5 @@ function asHolding(at: Revision | undefined, unit: KnownUnit): KnownUnit {
 
 /** An emergency may clash only with a change that waits behind a stop. The unit can then take it without that one. */
 function takesAlone(unit: KnownUnit, at: Revision): boolean {
-  return [turnOf(unit)?.alone, gapsIn(unit, 'ahead')].some((list) => list?.includes(at) === true)
+  return [unit.turn?.alone, unit.ahead].some((list) => list?.includes(at) === true)
 }

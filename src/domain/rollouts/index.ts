@@ -39,15 +39,7 @@ export { findOutsideCauses, isHeldByCallers } from './outside-causes.js'
 export { isOutweighed, type Register } from './weight.js'
 export { announcedMs, queueKeyOf, queueOf, turnAt, type Queue, type QueuedChange } from './queue.js'
 export { leftOutBy } from './left-out.js'
-export {
-  declaredServiceOf,
-  driftedSince,
-  isOnlySignalled,
-  isOnlyWritten,
-  isRestartDue,
-  isWaiting,
-  serviceOf,
-  whyUnready,
-} from './own-labels.js'
+export { driftedSince, serviceOf, takesAtRestart, whyUnready } from './known-unit.js'
+export { detailsOf } from './report-labels.js'
 export { isProblemOlder } from './blame.js'
 export { isReached } from './standing.js'

@@ -1,5 +1,5 @@
 /** Finds the changes that running replicas leave out. A new one cannot always find those by itself (docs/reference/delivery.md). */
-import { gapsIn, type Hex16, type Revision } from '../../core/approval/index.js'
+import type { Hex16, Revision } from '../../core/approval/index.js'
 import { eachInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import type { Reach } from './reach.js'
@@ -13,12 +13,11 @@ export function* leftOutBy(
   replicas: readonly KnownUnit[],
   deliveredWith: (revision: Revision) => Steps<readonly Reach[]>,
 ): Steps<LeftOut> {
-  function* changesIn(gap: 'skipped' | 'held-back'): Steps<readonly Hex16[]> {
+  function* changesIn(gap: 'skipped' | 'heldBack'): Steps<readonly Hex16[]> {
     const units = new Map<Revision, KnownUnit>()
     yield* eachInSteps(replicas, (unit) => {
       if (unit.problem?.kind !== 'refused') return
-      for (const at of gapsIn(unit, gap) ?? [])
-        if (Number.isSafeInteger(at) && at > 0) units.set(at, unit)
+      for (const at of unit[gap] ?? []) if (at > 0) units.set(at, unit)
     })
     const ids = new Set<Hex16>()
     for (const [at, unit] of [...units].sort(([a], [b]) => a - b).slice(-deliveriesMax)) {
@@ -31,5 +30,5 @@ export function* leftOutBy(
     }
     return [...ids]
   }
-  return { rejected: yield* changesIn('skipped'), heldBack: yield* changesIn('held-back') }
+  return { rejected: yield* changesIn('skipped'), heldBack: yield* changesIn('heldBack') }
 }

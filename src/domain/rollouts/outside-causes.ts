@@ -19,7 +19,7 @@ import {
   togetherMs,
 } from './accidents.js'
 import type { History } from './blame.js'
-import { declaredServiceOf, serviceOf } from './own-labels.js'
+import { serviceOf } from './known-unit.js'
 import type { Reach } from './reach.js'
 import type { Documents } from './reporters.js'
 import type { Reporters } from './stage-evidence.js'
@@ -69,7 +69,7 @@ export function* findOutsideCauses(
     const isScoped = serviceScopeOf(personOf(documents, first.person)) !== undefined
     const callees = calleesOf(
       documents,
-      (isScoped ? undefined : declaredServiceOf(first)) ?? first.person,
+      (isScoped ? undefined : first.readMode?.service) ?? first.person,
     )
     const recent = changesJustBefore(first, history, nowMs)
     const called = recent.filter((reach) => !reach.isReadBy(first) && isReadByAny(reach, callees))

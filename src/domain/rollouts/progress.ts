@@ -1,5 +1,5 @@
 /** How a change, or its rollback, has gone on the units of one service so far, and how many may take it next. */
-import { turnOf, type Ms, type Revision } from '../../core/approval/index.js'
+import type { Ms, Revision } from '../../core/approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import {
@@ -16,7 +16,7 @@ import {
 } from './accidents.js'
 import { isHeldBack } from './held-back.js'
 import { unitForgottenAfterMs } from './limits.js'
-import { isAwaitingTurn, isTakingTurn } from './own-labels.js'
+import { isAwaitingTurn, isTakingTurn } from './known-unit.js'
 import type { Reach } from './reach.js'
 import { provenMs, triedRevisionOf } from './services.js'
 import type { Standing } from './standing.js'
@@ -137,7 +137,7 @@ function isUndecided(reach: Reach, unit: KnownUnit, due: Revision, nowMs: Ms): b
   const last = ended.at(-1)?.trouble
   const hasJustTaken = (run: KnownUnit): boolean =>
     isTakingTurn(run)
-      ? (turnOf(run)?.revision ?? 0) >= due
+      ? (run.turn?.revision ?? 0) >= due
       : run.revision >= due && !hasRunWell(run) && reach.loggedAt(run.startedAt) < due
   if (last === undefined || !ended.some(hasJustTaken)) return false
   if (unit.presence === 'left') return nowMs - unit.heardAt < comesBackMs

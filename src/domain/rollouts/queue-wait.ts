@@ -1,10 +1,10 @@
 /** Says why healthy units do not take a change or a rollback that has reached them, and when a rollback has harmed. */
-import { appliedByDefault, turnOf } from '../../core/approval/index.js'
+import { appliedByDefault } from '../../core/approval/index.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
 import { isFailing, troubleOf } from './accidents.js'
-import { isAwaitingTurn, serviceOf } from './own-labels.js'
+import { isAwaitingTurn, serviceOf } from './known-unit.js'
 import { progressOf } from './progress.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
@@ -54,7 +54,7 @@ export function* explainQueues(
     if (isStopped && harmed.some(wasHealthy))
       return ['A replica that was healthy has failed with the old values.', undoText(reach)]
     const isBehindAnother = queued.some(
-      ({ unit, at = 0 }) => (turnOf(unit)?.revision ?? 0) < (rolledBackAt ?? at),
+      ({ unit, at = 0 }) => (unit.turn?.revision ?? 0) < (rolledBackAt ?? at),
     )
     if (isBehindAnother && service.some(({ unit }) => isFailing(unit))) {
       return [

@@ -2,12 +2,12 @@
  * Says whose turn it is to take new values (docs/reference/rollout-rules.md#rolling-restarts). Every node derives the same order from the
  * reports, so the units need no lock, and the nodes no leader.
  */
-import { turnOf, unwrittenEnd, type Revision } from '../../core/approval/index.js'
+import { unwrittenEnd, type Revision } from '../../core/approval/index.js'
 import { eachInSteps, filterInSteps, sortInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
 import { isDown, troubleOf } from './accidents.js'
-import { isTakingTurn } from './own-labels.js'
+import { isTakingTurn } from './known-unit.js'
 import { progressOf, type Progress } from './progress.js'
 import type { Reach } from './reach.js'
 import { standingsOf, type Standing } from './standing.js'
@@ -65,7 +65,7 @@ export function* queueOf(
   units: readonly KnownUnit[],
   changes: readonly QueuedChange[],
 ): Steps<Queue> {
-  const { stops, ...queue } = yield* lineUp(units, changes, (unit) => turnOf(unit) !== undefined)
+  const { stops, ...queue } = yield* lineUp(units, changes, (unit) => unit.turn !== undefined)
   const offered = new Set<Lacked>()
   yield* eachInSteps([...queue.places.values()], ({ unit, lacks, isStopped }) => {
     for (const one of isStopped ? lacks : []) {
@@ -98,7 +98,7 @@ function* nextToEnd(
   const [next] = yield* sortInSteps(
     yield* filterInSteps(
       places.values(),
-      ({ unit, isStopped }) => isStopped && turnOf(unit)?.alone?.includes(unwrittenEnd) === true,
+      ({ unit, isStopped }) => isStopped && unit.turn?.alone?.includes(unwrittenEnd) === true,
     ),
     longestBehindFirst,
   )
@@ -114,7 +114,7 @@ const dueOf = (unit: KnownUnit, { reach }: QueuedChange): Revision =>
   reach.change.rolledBackAt ?? reach.deliveredAt(unit) ?? 0
 
 const offers = (unit: KnownUnit, change: QueuedChange): boolean =>
-  turnOf(unit)?.alone?.includes(dueOf(unit, change)) === true
+  unit.turn?.alone?.includes(dueOf(unit, change)) === true
 
 /**
  * Returns the units whose failure says nothing against an emergency or a choice, because they also have another stopped
@@ -148,7 +148,7 @@ function* lineUp(
     (unit) =>
       unit.presence !== 'left' &&
       unit.revision > 0 &&
-      (!isDown(unit) || unit.problem?.kind === 'died' || turnOf(unit)?.state === 'waiting'),
+      (!isDown(unit) || unit.problem?.kind === 'died' || unit.turn?.state === 'waiting'),
   )
   const oldest = running.reduce((least, { revision }) => Math.min(least, revision), Infinity)
   const busy = new Set<string>()
@@ -253,7 +253,7 @@ export function turnAt(
       const queue = passing?.get(one)
       return queue !== undefined && turnAt(queue, key, waitedMs).state === 'go'
     }
-    const passes = turnOf(place.unit)?.alone?.find((revision) => {
+    const passes = place.unit.turn?.alone?.find((revision) => {
       if (revision === unwrittenEnd) return key === ending && waitedMs >= announcedMs
       const its = place.lacks.filter((one) => dueOf(place.unit, one) === revision)
       return its.length > 0 && its.every(mayPass)

@@ -12,7 +12,7 @@ import {
 } from '../../core/approval/index.js'
 import { maxOf } from '../../base/lists.js'
 import type { Steps } from '../../base/steps.js'
-import { areSameLabels } from './own-labels.js'
+import { areSameLabels } from './known-unit.js'
 import type { KnownUnit } from './types.js'
 
 export interface DeliveredChange {

@@ -4,7 +4,6 @@ import { filterInSteps } from '../../base/lists-in-steps.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
 import { withFields } from '../../base/with-fields.js'
 import { isProblemOlder } from './blame.js'
-import { isWaiting } from './own-labels.js'
 import { hasRestartedAfter, type Standing } from './standing.js'
 import { allOf, countsOf, isEnough, type Criteria, type Reporters } from './stage-evidence.js'
 
@@ -25,7 +24,8 @@ export function* survivorsOf(
   })
   return yield* mapInSteps(existing, (one): Standing => {
     const { state, unit } = one
-    const hasNothingToUndo = rolledBackAt !== undefined && state === 'pending' && isWaiting(unit)
+    const hasNothingToUndo =
+      rolledBackAt !== undefined && state === 'pending' && unit.isWaiting === true
     if (state === 'heir' || hasNothingToUndo) return { unit, at: undefined, state: 'unreached' }
     if (state !== 'died' || !hasRestartedAfter(unit, rolledBackAt)) return one
     return { ...one, state: 'applied', unit: withFields(unit, { isSettling: true }) }

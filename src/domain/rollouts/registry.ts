@@ -1,12 +1,13 @@
 /** What a node or an edge knows of units, from verified reports. The time is passed in. */
 import {
+  detailNames,
   textBytesOf,
-  turnOf,
   type Id,
   type Ms,
   type ReportBody,
   type UnitReport,
 } from '../../core/approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { eachInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { withFields } from '../../base/with-fields.js'
@@ -22,7 +23,8 @@ import {
 } from './entries.js'
 import * as limits from './limits.js'
 import { Listing } from './listing.js'
-import { areSameLabels, withProcesses } from './own-labels.js'
+import { areSameLabels } from './known-unit.js'
+import { detailsOf, withProcesses } from './report-labels.js'
 import { Room } from './room.js'
 import { hasNeverRun, Service, serviceKeyOf } from './services.js'
 import type { KnownUnit } from './types.js'
@@ -188,10 +190,11 @@ export class UnitRegistry {
     const kept = standing(this.#units.get(key) ?? [], this.#standsIn)
     const entry = kept.find(({ state }) => state !== 'left') ?? kept[0]
     if (entry === undefined || entry.state === 'unknown') return undefined
-    const { unit, labels, reads, revision, person, problem } = knownOf(entry)
+    const { unit, reads, revision, person, problem } = knownOf(entry)
+    const said = definedFields(entry.report, ['labels', ...detailNames])
     const left = entry.state === 'left' && { presence: entry.state }
     const report = withProcesses(
-      { unit, ...(labels !== undefined && { labels }), reads, revision, person, ...left },
+      { unit, reads, revision, person, ...said, ...left },
       countProcesses(this.#units.get(key) ?? [], entry.signer),
     )
     if (problem === undefined) return report
@@ -233,8 +236,11 @@ export class UnitRegistry {
     const run = isSameRun ? known.run : this.#serviceOf({ signer, report }, tick).newRun()
     const knownSince = this.#units.get(key)?.[0]?.knownSince ?? now
     const entry = heard(known, report, { run, knownSince, ...arrival }, { now, tick })
-    // A relay passes new labels on at once. They leave `changedAt` alone, which decides between the reports of a unit.
-    const isNews = known !== undefined && !areSameLabels(known.report.labels, report.labels)
+    // A relay passes new details on at once. They leave `changedAt` alone, which decides between the reports of a unit.
+    const isNews =
+      known !== undefined &&
+      (!areSameLabels(known.report.labels, report.labels) ||
+        JSON.stringify(known.details) !== JSON.stringify(entry.details))
     if (known?.weight === entry.weight && roomFor(known) === roomFor(entry)) {
       run.service.heard(entry, known)
       Object.assign(known, entry)
@@ -375,12 +381,13 @@ function heard(
 ): Entry {
   const state = stateOf(report, relay)
   const problem = problemAfter(known?.problem, report, now)
+  const details = detailsOf(report)
   const isSameRevision = known?.report.revision === report.revision
   const isSame =
     isSameRevision &&
     known.state === state &&
     known.problem === problem &&
-    turnOf(known.report)?.state === turnOf(report)?.state
+    known.details.turn?.state === details.turn?.state
   const hasDied = problem?.kind === 'died' && problem.since !== known?.problem?.since
   const isBack =
     state === 'alive' && (hasDied || known?.state === 'silent' || known?.state === 'left')
@@ -388,8 +395,9 @@ function heard(
     signer,
     relay,
     run,
-    weight: 1 + Math.floor(textBytesOf(report) / 512),
+    weight: 1 + Math.floor((textBytesOf(report) + JSON.stringify(details).length) / 512),
     report,
+    details,
     everyMs,
     through,
     state,

@@ -2,7 +2,7 @@
  * What outlasts a run of a unit. A *service* is the units that one reporter has for the same prefixes. A supervisor may
  * start a unit again under another name, so its failures and its stops are followed across the names of a service.
  */
-import { turnOf, type Ms, type Revision } from '../../core/approval/index.js'
+import type { Ms, Revision } from '../../core/approval/index.js'
 import { withFields } from '../../base/with-fields.js'
 import { knownOf, personOf, type Entry, type Run } from './entries.js'
 import type { KnownUnit, Problem, Trouble } from './types.js'
@@ -161,7 +161,7 @@ export class Service {
     const lifeMs = lifeOf(entry, first, lifeMsMax.first)
     const provenAt = since - 2 * lifeMs - patienceMs
     const wellRevision = this.#ran.findLast(({ at }) => at <= provenAt)?.revision ?? 0
-    const reported = turnOf(entry.report)
+    const reported = entry.details.turn
     // A unit that fails while it waits takes the new values at once, and one report may tell of both.
     const turn =
       first.kind === 'failing' && revision < (reported?.revision ?? 0) ? undefined : reported

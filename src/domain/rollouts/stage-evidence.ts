@@ -15,7 +15,7 @@ import {
   lackedFirstValues,
   type History,
 } from './blame.js'
-import { declaredServiceOf, hasLabels, isAwaitingTurn, roleOf, serviceOf } from './own-labels.js'
+import { hasLabels, isAwaitingTurn, roleOf, serviceOf } from './known-unit.js'
 import { withPlaces } from './places.js'
 import type { Reporter } from './reporters.js'
 import { isReached, type Standing } from './standing.js'
@@ -231,7 +231,7 @@ export function* lackOf(
   const unproven = yield* findUnproven(reporters, delivery)
   const untried =
     unproven &&
-    `no replica of ${declaredServiceOf(unproven) ?? unproven.person} has been healthy with it, and some fail`
+    `no replica of ${unproven.readMode?.service ?? unproven.person} has been healthy with it, and some fail`
   if (ofStage.every(({ length }) => length === 0)) {
     // The stage has its replicas then, but they failed before they got it.
     if (untried !== undefined && isShare(delivery) && reporters.some((own) => own.some(isReached)))

@@ -3,7 +3,7 @@ import { filterInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
 import { timeText } from '../../base/time-text.js'
-import { isOnlySignalled, isTakingTurn } from './own-labels.js'
+import { isTakingTurn } from './known-unit.js'
 import { hasUnheardPlaces } from './places.js'
 import { distinctReporters, type Reporter } from './reporters.js'
 import { someOf } from './stage-warnings.js'
@@ -136,7 +136,7 @@ function* reasonsOfUnits(
   if (why === null) return []
   const signalled = yield* filterInSteps(
     allOf(reporters),
-    ({ state, unit }) => state === 'pending' && isOnlySignalled(unit),
+    ({ state, unit }) => state === 'pending' && unit.isOnlySignalled === true,
   )
   if (signalled.length > 0) {
     const units = someOf(signalled.map(({ unit }) => unit))

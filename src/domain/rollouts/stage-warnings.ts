@@ -2,7 +2,7 @@
 import type { Stage } from '../../core/approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
-import { hasLabels, isOnlySignalled, processesOf } from './own-labels.js'
+import { hasLabels } from './known-unit.js'
 import type { KnownUnit } from './types.js'
 
 export interface StagePlan {
@@ -17,8 +17,8 @@ export function* findStageWarnings(
 ): Steps<readonly string[]> {
   const [first] = readers
   if (first === undefined) return withoutUnits[evidence]
-  const [shared] = yield* filterInSteps(readers, (unit) => processesOf(unit) > 1)
-  const signalled = yield* filterInSteps(readers, isOnlySignalled)
+  const [shared] = yield* filterInSteps(readers, ({ processes = 1 }) => processes > 1)
+  const signalled = yield* filterInSteps(readers, (unit) => unit.isOnlySignalled === true)
   const isSingle = readers.every(({ unit }) => unit === first.unit)
   const warnings: string[] = []
   for (const [at, stage] of stages.entries()) {
@@ -35,7 +35,7 @@ export function* findStageWarnings(
   }
   if (shared !== undefined) {
     warnings.push(
-      `${processesOf(shared)} processes report under one name, ${nameOf(shared)}, so a stage reaches all of them at once. Give each its own --replica.`,
+      `${shared.processes ?? 1} processes report under one name, ${nameOf(shared)}, so a stage reaches all of them at once. Give each its own --replica.`,
     )
   } else if (isSingle) {
     warnings.push(

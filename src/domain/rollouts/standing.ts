@@ -3,7 +3,7 @@ import type { Revision } from '../../core/approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { withFields } from '../../base/with-fields.js'
 import { asSeenFrom, withAhead } from './held-back.js'
-import { whyUnready } from './own-labels.js'
+import { whyUnready } from './known-unit.js'
 import type { Reach } from './reach.js'
 import type { KnownUnit, Straggler, Problem } from './types.js'
 
@@ -55,8 +55,10 @@ export function hasRestartedAfter(
 function stateOf({ presence, problem, revision }: KnownUnit, due: Revision): Standing['state'] {
   if (presence !== 'reporting') return presence
   if (problem === undefined) return revision >= due ? 'applied' : 'pending'
-  // A unit that keeps its values instead of later ones still runs these.
-  return keepsOldValues(problem) && revision >= due ? 'applied' : problem.kind
+  // A unit that keeps its values instead of other ones still runs these.
+  return keepsOldValues(problem) && revision >= due && problem.revision !== due
+    ? 'applied'
+    : problem.kind
 }
 
 export const keepsOldValues = ({ kind }: Problem): boolean =>

@@ -1,11 +1,6 @@
 /** Measures how long the units of each service take for a turn, from its start until they are healthy again. */
-import {
-  turnOf,
-  type Id,
-  type Ms,
-  type Revision,
-  type UnitReport,
-} from '../../core/approval/index.js'
+import { type Id, type Ms, type Revision, type UnitReport } from '../../core/approval/index.js'
+import { detailsOf } from './report-labels.js'
 import type { KnownUnit } from './types.js'
 
 /** Beyond this, the oldest entry goes, and its time is unknown again. */
@@ -22,7 +17,7 @@ export class TurnTimes {
   readonly #latest = new Map<string, { readonly revision: Revision; readonly ms: number }>()
 
   hear(signer: Id, report: UnitReport, now: Ms): void {
-    const turn = turnOf(report)
+    const { turn } = detailsOf(report)
     if (turn === undefined && this.#running.size === 0) return
     const { person = signer, unit, run, reads, problem, presence } = report
     const key = `${signer} ${person} ${unit} ${run}`

@@ -5,6 +5,7 @@ import type {
   Id,
   Ms,
   Reader,
+  ReportDetails,
   Revision,
   UnitCounts,
   UnitProblem,
@@ -45,7 +46,7 @@ export interface Cure {
 }
 
 /** One unit as one reporter describes it. Times are on the clock of the node or edge that holds it. */
-export interface KnownUnit extends Reader {
+export interface KnownUnit extends Reader, ReportDetails {
   /** The person who signed the report. */
   readonly signer: Id
   /** The person whom the signer speaks for; the signer itself if nobody else. */

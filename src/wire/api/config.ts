@@ -23,7 +23,7 @@ import {
   type Codec,
   type ValueOf,
 } from './message.js'
-import { reportMethods } from './reports.js'
+import { readMode, reportMethods } from './reports.js'
 import { entryRollout, reader } from './rollout.js'
 import { content, liveContent } from './values.js'
 
@@ -184,6 +184,7 @@ export const configMethods = {
         /** The name of the watching service. The server validates it. */
         consumer: optional(text),
         readMode: optional(text),
+        mode: optional(readMode),
         reader: optional(reader),
         everyStage: optional(flag),
         skipRestricted: optional(flag),

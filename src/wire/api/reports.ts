@@ -1,5 +1,5 @@
 /** The methods of `Config` about what units have applied. */
-import type { PlainReport } from '../../core/approval/index.js'
+import { attemptHealths, type PlainReport } from '../../core/approval/index.js'
 import type { Adoption, Straggler } from '../../domain/rollouts/index.js'
 import type { Envelope } from '../../core/signing/index.js'
 import { countersign, malformed } from '../protobuf.js'
@@ -32,6 +32,27 @@ export type ReportRequest = { readonly envelope: Envelope } | PlainReport
 
 export const problemKinds = ['refused', 'failing', 'reverted', 'silent', 'died'] as const
 
+export const readMode = message(() => v1.ReadMode, {
+  kind: word('environment', 'files', 'library'),
+  service: optional(text),
+  hasIdentity: flag,
+  allowed: optional(texts),
+  inputs: optional(
+    list(
+      message(() => v1.FileInput, {
+        from: text,
+        shared: optional(texts),
+        as: text,
+        isOptional: optional(flag),
+        omitsFlags: optional(flag),
+      }),
+    ),
+  ),
+  live: optional(texts),
+})
+
+const revisions = optional(list(uint64))
+
 const unitReport = message(() => v1.UnitReport, {
   unit: text,
   labels: optional(list(label)),
@@ -47,6 +68,33 @@ const unitReport = message(() => v1.UnitReport, {
     }),
   ),
   presence: optional(word('left', 'unreporting')),
+  artifact: optional(text),
+  readMode: optional(readMode),
+  isWaiting: optional(flag),
+  heldBack: revisions,
+  skipped: revisions,
+  ahead: revisions,
+  early: revisions,
+  turn: optional(
+    message(() => v1.ReportedTurn, {
+      state: word('waiting', 'taking'),
+      revision: uint64,
+      alone: revisions,
+      isStopped: optional(flag),
+    }),
+  ),
+  comparison: optional(
+    message(() => v1.ReportedAttempt, {
+      kind: word('offer', 'ended', 'earlier', 'approved'),
+      changeId: optional(text),
+      health: optional(word(...attemptHealths)),
+    }),
+  ),
+  isRestartDue: optional(flag),
+  isOnlySignalled: optional(flag),
+  isOnlyWritten: optional(flag),
+  driftedAt: optional(uint64),
+  unready: optional(text),
 })
 
 const eitherForm = request(() => v1.ReportRequest, {

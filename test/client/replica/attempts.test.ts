@@ -1,6 +1,5 @@
 /** What one node can and cannot make a replica do in a comparison. */
 import t from 'tap'
-import { attemptOf } from '../../../src/core/approval/index.js'
 import { failingMsMin } from '../../../src/client/replica/limits.js'
 import type { Turn } from '../../../src/domain/rollouts/index.js'
 import { SimLog } from '../../faults/simulation/units/sim-log.js'
@@ -44,7 +43,7 @@ async function replica(earlier = 'good') {
     shop.unit.runsWith(3, { kind: 'failing', revision: 3 })
     await shop.clock.pass(ms)
   }
-  return { ...shop, node, failFor, attempt: () => attemptOf(shop.reports.at(-1) ?? {}) }
+  return { ...shop, node, failFor, attempt: () => shop.reports.at(-1)?.comparison }
 }
 
 await t.test('a replica that is healthy, or fails only briefly, tries nothing', async (t) => {

@@ -1,6 +1,5 @@
 /** When a unit takes new values, by what the nodes answer. */
 import t from 'tap'
-import { gapsIn, turnOf } from '../../../src/core/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { Turn } from '../../../src/domain/rollouts/index.js'
 import { good, testUnit, type batchOf } from './test-unit.js'
@@ -26,9 +25,8 @@ async function unitThatHears(answers: readonly Answer[], spreadMs = 0) {
   shop.world.delays.spreadMs = spreadMs
   return {
     ...shop,
-    announced: () =>
-      [...new Set(shop.reports.flatMap((one) => turnOf(one)?.state ?? []))].join(' '),
-    turn: () => turnOf(shop.reports.at(-1) ?? {}),
+    announced: () => [...new Set(shop.reports.flatMap((one) => one.turn?.state ?? []))].join(' '),
+    turn: () => shop.reports.at(-1)?.turn,
     async become(state: 'healthy' | 'failing') {
       shop.world.state = state
       shop.unit.runsWith(shop.unit.record.running?.values.revision ?? 0)
@@ -115,7 +113,7 @@ await t.test('a rollback passes the stop of another change alone, and in its tur
   t.same(unit.turn(), { state: 'taking', revision: 5, alone: [5] })
   await unit.become('failing')
   t.same([unit.valueAt('/b'), unit.valueAt('/c')], [undefined, undefined])
-  t.same([unit.said(), gapsIn(unit.reports.at(-1) ?? {}, 'ahead')], [[2], [5]])
+  t.same([unit.said(), unit.reports.at(-1)?.ahead], [[2], [5]])
 })
 
 for (const answer of ['wait', 'stopped'] as const) {
@@ -135,7 +133,7 @@ for (const answer of ['wait', 'stopped'] as const) {
       t.equal(await unit.secondsFor(6, '/a', 'of 3', rollback), null, 'nor may its undoing pass')
       await unit.clock.pass(120_000)
       t.equal(unit.valueAt('/b'), undefined, 'the replica keeps its place')
-      t.same([unit.said(), gapsIn(unit.reports.at(-1) ?? {}, 'ahead')], [[2], [5]])
+      t.same([unit.said(), unit.reports.at(-1)?.ahead], [[2], [5]])
     },
   )
 }

@@ -1,7 +1,6 @@
 /** Which values a unit runs with, what it stores and what it reports. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import t from 'tap'
-import { gapsIn } from '../../../src/core/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { textsIn } from '../../../src/domain/formats/settings/deliver.js'
 import {
@@ -19,7 +18,7 @@ await t.test('a refusal lasts until the rollback, and holds only the bad change'
   t.same(shop.said(), [2, 'refused', 3])
   await shop.change(4, '/b', 'harmless')
   t.same([shop.said(), shop.valueAt('/b')], [[2, 'refused', 3], 'harmless'])
-  t.same(gapsIn(shop.reports.at(-1) ?? {}, 'ahead'), [4])
+  t.same(shop.reports.at(-1)?.ahead, [4])
   await shop.change(5, '/a', 'good')
   t.same([shop.said(), shop.valueAt('/b')], [[5], 'harmless'])
 })
@@ -40,10 +39,10 @@ await t.test('a unit without values waits, and refuses only what it was given', 
   t.same(shop.said(), [0, 'refused', 3])
   await rollBack(4)
   t.same([shop.said(), shop.used], [[0], []])
-  t.match(shop.reports.at(-1)?.labels, [{ name: 'countersign/waiting' }])
+  t.equal(shop.reports.at(-1)?.isWaiting, true)
   await shop.change(5, '/a', 'good')
   t.same(shop.said(), [5])
-  t.equal(shop.reports.at(-1)?.labels, undefined)
+  t.equal(shop.reports.at(-1)?.isWaiting, undefined)
   await rollBack(6)
   t.match(shop.reports.at(-1)?.problem?.why, 'still runs with values that were rolled back')
 })

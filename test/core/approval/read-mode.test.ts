@@ -1,45 +1,47 @@
 import t from 'tap'
 import {
   decodePlainReport,
+  fitReadMode,
   parseReadMode,
-  readModeTextIn,
-  withLabel,
-  withReadMode,
   type ReadMode,
 } from '../../../src/core/approval/index.js'
 
-const unit = { unit: 'shop-1', reads: ['/prod/shop/'], revision: 1 }
 const planOf = (count: number): ReadMode => ({
   kind: 'files',
   service: 'shop',
   hasIdentity: true,
-  allowed: [],
   inputs: Array.from({ length: count }, (_, n) => ({
     from: `/prod/shop/part-${n}/`,
     as: 'yaml',
-    isOptional: n === 1,
+    ...(n === 1 && { isOptional: true, omitsFlags: true, shared: ['/prod/shared/'] }),
   })),
 })
 
-await t.test('a node reads from the labels what the unit wrote', async (t) => {
-  for (const mode of [planOf(0), planOf(1), planOf(40)]) {
-    t.same(parseReadMode(readModeTextIn(withReadMode(unit, mode).labels)), mode)
-  }
+function isTaken(readMode: ReadMode | undefined): boolean {
+  const unit = { unit: 'shop-1', reads: ['/prod/shop/'], revision: 1 }
+  const units = [{ ...unit, ...(readMode && { readMode }) }]
+  return decodePlainReport({ everyMs: 2000, units }).kind === 'ok'
+}
+
+await t.test('a usual plan is reported whole', async (t) => {
+  for (const mode of [planOf(1), planOf(80)]) t.strictSame(fitReadMode(mode), mode)
 })
 
-await t.test('a long plan never makes a report invalid, and leaves room', async (t) => {
-  for (const length of [0, 20, 28, 31]) {
-    const labels = Array.from({ length }, (_, n) => ({ name: `l${n}`, value: 'x'.repeat(100) }))
-    const report = withLabel(withReadMode({ ...unit, labels }, planOf(900)), 'last', 'yes')
-    t.equal(decodePlainReport({ everyMs: 2000, units: [report] }).kind, 'ok')
-    t.equal(report.labels?.at(-1)?.name, 'last')
-  }
+await t.test('no plan makes a report invalid', async (t) => {
+  const long = planOf(900)
+  const odd = { ...long, service: '<b>', inputs: [{ from: '/a/../b', as: 'yaml' }] }
+  const allowed = Array.from({ length: 900 }, (_, n) => `NAME_${n}`)
+  for (const mode of [long, odd, { ...long, allowed }])
+    t.strictSame([isTaken(mode), isTaken(fitReadMode(mode))], [false, true])
+  t.strictSame(fitReadMode(long)?.inputs?.slice(0, 80), planOf(80).inputs)
+  t.equal(fitReadMode({ ...long, allowed }), undefined, 'a part of the names would mislead')
 })
 
-await t.test('what is no name or path does not get into a warning', async (t) => {
-  t.equal(parseReadMode('telepathy'), undefined)
-  t.same(parseReadMode('files identity service=<b> yaml=/a/../b later'), {
-    ...planOf(0),
-    service: undefined,
+await t.test('the short form has only the words that the manual shows', async (t) => {
+  t.strictSame(parseReadMode('environment service=shop identity allow=PATH allow=<b> yaml=/a/'), {
+    kind: 'environment',
+    hasIdentity: true,
+    allowed: ['PATH'],
   })
+  for (const text of ['', 'telepathy', 'files yaml=/a/']) t.equal(parseReadMode(text), undefined)
 })

@@ -1,12 +1,7 @@
 import t from 'tap'
-import {
-  withReadMode,
-  withTurn,
-  type ReadMode,
-  type UnitReport,
-} from '../../../src/core/approval/index.js'
+import type { ReadMode, UnitReport } from '../../../src/core/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
-import { flagFoldersOf, liveInputsOf } from '../../../src/domain/flags/index.js'
+import { flagFoldersOf } from '../../../src/domain/flags/index.js'
 import {
   explainArrival,
   Reach,
@@ -16,20 +11,22 @@ import {
 import { roundsOf } from '../../../src/domain/rollouts/arrival.js'
 import { queueKeyOf, queueOf, turnAt } from '../../../src/domain/rollouts/queue.js'
 
-const reportOf = (unit: string, kind: ReadMode['kind'] = 'environment'): UnitReport =>
-  withReadMode(
-    { unit, run: '0'.repeat(32), reads: ['/shop/'], revision: 5 },
-    { kind, service: 'shop', hasIdentity: false },
-  )
+const reportOf = (unit: string, kind: ReadMode['kind'] = 'environment'): UnitReport => ({
+  unit,
+  run: '0'.repeat(32),
+  reads: ['/shop/'],
+  revision: 5,
+  readMode: { kind, service: 'shop', hasIdentity: false },
+})
 
 function unitOf(name: string, kind?: ReadMode['kind']): KnownUnit {
-  const { unit, reads, revision, labels = [] } = reportOf(name, kind)
+  const { unit, reads, revision, readMode } = reportOf(name, kind)
   const times = { startedAt: 0, revisionSince: 0, heardAt: 0 }
   return {
     unit,
     reads,
     revision,
-    labels,
+    ...(readMode && { readMode }),
     signer: 'shop',
     person: 'shop',
     presence: 'reporting',
@@ -51,7 +48,7 @@ await t.test('the time follows from the slowest healthy turn with the last chang
   ): string => {
     const report = { ...reportOf('earlier'), person: 'shop' }
     for (const at of [0, 500])
-      times.hear(signer, withTurn(report, { state: 'taking', revision }), at)
+      times.hear(signer, { ...report, turn: { state: 'taking', revision } }, at)
     times.hear(signer, { ...report, ...end }, seconds * 1000)
     return said(units, times)
   }
@@ -70,7 +67,7 @@ await t.test('only the library is promised a change within seconds', async (t) =
   t.match(said([]), 'not known')
   for (const fields of [
     { labels: [] },
-    { labels: [{ name: 'countersign/written', value: 'yes' }] },
+    { isOnlyWritten: true },
     { presence: 'unreporting' },
     { problem: { kind: 'silent', revision: 5, since: 0 } },
   ] as const)
@@ -96,13 +93,13 @@ await t.test('the number of rounds is that of the real queue', async (t) => {
 })
 
 await t.test('what a local port serves needs no turn, unless a variable comes with it', (t) => {
-  const inputs = liveInputsOf(flagFoldersOf(['/shop/']))
-  const { labels = [] } = withReadMode(
-    { unit: 'a', run: '0'.repeat(32), reads: ['/shop/'], revision: 5 },
-    { kind: 'environment', hasIdentity: false, inputs },
-  )
+  const readMode: ReadMode = {
+    kind: 'environment',
+    hasIdentity: false,
+    live: flagFoldersOf(['/shop/']),
+  }
   const saidOf = (...paths: readonly string[]): string =>
-    atOnce(explainArrival([{ ...unitOf('a'), labels }], new TurnTimes().msOf, paths)).join()
+    atOnce(explainArrival([{ ...unitOf('a'), readMode }], new TurnTimes().msOf, paths)).join()
   t.match(saidOf('/shop/flags/a', '/mail/POOL'), 'within seconds, without a restart')
   t.match(saidOf('/shop/flags/a', '/shop/POOL'), 'restarts or reloads for it')
   t.end()

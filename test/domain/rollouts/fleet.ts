@@ -2,6 +2,7 @@
 import type {
   Delivery,
   Selection,
+  ReadMode,
   Stage,
   UnitProblemKind,
 } from '../../../src/core/approval/index.js'
@@ -13,9 +14,11 @@ import type { KnownUnit } from '../../../src/domain/rollouts/types.js'
 import { reportersOf } from '../../../src/domain/rollouts/stage-evidence.js'
 
 export const canary = [{ name: 'canary', value: 'yes' }]
-export const ofService = (name: string) => [
-  { name: 'countersign/reads', value: `environment service=${name}` },
-]
+export const ofService = (service: string): ReadMode => ({
+  kind: 'environment',
+  service,
+  hasIdentity: false,
+})
 export const shares = (...percents: number[]): Stage[] =>
   [...percents, 100].map((share) => ({ share, bake: '1m' }))
 
@@ -73,7 +76,7 @@ export function trouble(
 }
 
 export const inTurn = (state: 'waiting' | 'taking', revision: number) => ({
-  labels: [{ name: 'countersign/turn', value: `${state} ${revision}` }],
+  turn: { state, revision },
 })
 
 /** A change in the first of the stages 10 % and 100 %, with nobody selected. */

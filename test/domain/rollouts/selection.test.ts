@@ -38,7 +38,7 @@ await t.test('a stage has a unit of each service, and beyond those no more than 
   fc.assert(
     fc.property(changeIds, percents, services, (changeId, share, counts) => {
       const fleets = counts.map((count, n) =>
-        fleet(count, { person: `service${n}`, labels: ofService(`service${n}`) }),
+        fleet(count, { person: `service${n}`, readMode: ofService(`service${n}`) }),
       )
       const units = fleets.flat()
       const before = rollout({ changeId, stages: shares(share) })

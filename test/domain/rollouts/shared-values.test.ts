@@ -7,12 +7,12 @@ import {
   selectionOf,
   type KnownUnit,
 } from '../../../src/domain/rollouts/index.js'
-import { serviceOf } from '../../../src/domain/rollouts/own-labels.js'
+import { serviceOf } from '../../../src/domain/rollouts/known-unit.js'
 import { evaluated, fleet, naming, ofService, problem, rollout, selecting, unit } from './fleet.js'
 
-const labels = [{ name: 'countersign/reads', value: 'environment' }]
+const readMode = { kind: 'environment', hasIdentity: false } as const
 const service = (person: string, count: number, fields: Partial<KnownUnit> = {}): KnownUnit[] =>
-  fleet(count, { person, reads: [`/${person}/`, '/prod/'], labels, ...fields })
+  fleet(count, { person, reads: [`/${person}/`, '/prod/'], readMode, ...fields })
 
 /** Returns the keys that have a unit in the stage once the nodes select no more. */
 function selectedKeys(units: readonly KnownUnit[]): ReadonlySet<string> {
@@ -35,7 +35,7 @@ await t.test('each of twenty services gets a unit, also if it gives no name', as
 
 await t.test('a key with very many services leaves a unit to each of the others', async (t) => {
   const many = Array.from({ length: 100 }, (_, n) =>
-    unit(`a${n}`, { person: 'a', labels: ofService(`a-${n}`) }),
+    unit(`a${n}`, { person: 'a', readMode: ofService(`a-${n}`) }),
   )
   const others = ['cart', 'shop', 'till', 'web'].flatMap((name) => service(name, 2))
   t.equal(selectedKeys([...many, ...others]).size, 5)

@@ -8,12 +8,12 @@ import {
   UnitRegistry,
   type KnownUnit,
 } from '../../../src/domain/rollouts/index.js'
-import { withProcesses } from '../../../src/domain/rollouts/own-labels.js'
+import { detailsOf, withProcesses } from '../../../src/domain/rollouts/report-labels.js'
 import type { Reporter } from '../../../src/domain/rollouts/reporters.js'
 import type { StageTerms } from '../../../src/domain/rollouts/stage-wait.js'
 import { canary, fleet, naming, problem, rollout, shares, unit } from './fleet.js'
 
-const signalled = { labels: [{ name: 'countersign/on-change', value: 'SIGUSR1' }] }
+const signalled = { isOnlySignalled: true }
 const byLabel = [{ labels: canary, bake: '1m' }, ...shares()]
 const warned = (units: KnownUnit[], stages = shares(10)) =>
   atOnce(findStageWarnings({ stages, evidence: 'reports' }, units)).join('\n')
@@ -37,7 +37,7 @@ await t.test('a relay passes on how many processes share a name, if that fits', 
     relay.take({ person: 'shop', everyMs: 1000, units: [{ ...report, run }] }, 500 * at)
   }
   const labels = [...relay.keys()].flatMap((key) => relay.reportOf(key, 2000)?.labels ?? [])
-  t.match(warned([unit('a', { labels })]), /^2 processes/)
+  t.match(warned([unit('a', detailsOf({ ...report, labels }))]), /^2 processes/)
   const full = {
     ...report,
     labels: Array.from({ length: limits.readerLabelsMax }, () => canary).flat(),

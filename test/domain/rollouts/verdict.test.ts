@@ -12,10 +12,11 @@ import { evaluated, naming, plainChange, problem, rollout, trouble, unit } from 
 
 const cache = { person: 'cache', reads: ['/cache/'] }
 const sharing = { reads: ['/prod/', '/shared/'] }
-const attempt = {
-  name: 'countersign/comparison',
-  value: `earlier ${'11'.padStart(32, '0')} starting`,
-}
+const comparison = {
+  kind: 'earlier',
+  changeId: '11'.padStart(32, '0'),
+  health: 'starting',
+} as const
 const neverRan = { hasTakenChange: false, wellRevision: 0, earliestRevision: 0 }
 const altered = (known: ReturnType<typeof trouble>, fields: Partial<Trouble>) => ({
   ...known,
@@ -47,7 +48,7 @@ const kinds: Readonly<Record<string, Partial<KnownUnit>>> = {
   'joins-and-holds-back': { ...problem('refused', 11, 50_000), revision: 10, startedAt: 50_000 },
   'shares-and-never-starts': { ...altered(trouble('failing', 11, 0), neverRan), ...sharing },
   'shares-and-fails': { ...trouble('failing', 11, 0), ...sharing },
-  'claims-to-compare': { ...trouble('failing', 11, 0), labels: [attempt] },
+  'claims-to-compare': { ...trouble('failing', 11, 0), comparison },
   cache,
   'cache-fails': { ...trouble('failing', 5, 20_000), ...cache },
 }

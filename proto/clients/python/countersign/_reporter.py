@@ -12,9 +12,7 @@ from ._errors import CountersignError
 from ._nodes import is_passing
 
 _WHY_BYTES_MAX = 500
-_LABEL_LENGTH_MAX = 128
-# A report may have 32 labels and 4,096 bytes of text. The rest is for its `run`, and for the label that a relay adds.
-_LABELS_MAX, _TEXT_BYTES_MAX = 31, 4041
+_ARTIFACT_LENGTH_MAX = 256
 
 
 class Reporter:
@@ -128,10 +126,6 @@ def _problem(kind: str, revision: int, why: str) -> dict[str, Any]:
 
 
 def with_artifact(unit: Mapping[str, Any], artifact: str) -> Mapping[str, Any]:
-    """No text can get the report refused: it is reduced to printable ASCII, keeps its end, and is left out unless it fits."""
-    text = re.sub('[^ -~]', '?', artifact.strip())[-2 * _LABEL_LENGTH_MAX:]
-    parts = (text[:_LABEL_LENGTH_MAX], text[_LABEL_LENGTH_MAX:])
-    labels = [*unit['labels'], *({'name': 'countersign/artifact', 'value': part} for part in parts if part)]
-    texts = [unit['unit'], *unit['reads'], *(label['name'] + label['value'] for label in labels)]
-    fits = len(labels) <= _LABELS_MAX and len(''.join(texts).encode(errors='replace')) <= _TEXT_BYTES_MAX
-    return {**unit, 'labels': labels} if fits else unit
+    """No text can get the report refused: it is reduced to printable ASCII, and keeps its end."""
+    text = re.sub('[^ -~]', '?', artifact.strip())[-_ARTIFACT_LENGTH_MAX:]
+    return {**unit, 'artifact': text} if text else unit

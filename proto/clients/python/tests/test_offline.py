@@ -145,13 +145,9 @@ class WithoutNodes(unittest.TestCase):
                     self.assertEqual(outcomes.get(timeout=60), 'taken', years)
                 reporter.close()
 
-    def test_an_artifact_is_left_out_unless_it_fits_the_report(self):
-        def added(count, read):
-            unit = {'unit': 'u', 'reads': [read], 'labels': [{'name': 'a', 'value': 'b'}] * count}
-            return with_artifact(unit, 'shop:1.4')['labels'][count:]
-
-        label = {'name': 'countersign/artifact', 'value': 'shop:1.4'}
-        self.assertEqual([added(30, '/'), added(31, '/'), added(0, 'x' * 4012), added(0, 'x' * 4013)], [[label], [], [label], []])
+    def test_an_artifact_is_printable_and_keeps_its_end(self):
+        self.assertEqual(with_artifact({}, 'x' * 5000 + '\x1b:1.4\n'), {'artifact': 'x' * 251 + '?:1.4'})
+        self.assertEqual(with_artifact({}, ' '), {})
 
     def test_a_watch_that_breaks_within_a_revision_delivers_each_change_once(self):
         asked = []

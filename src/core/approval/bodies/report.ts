@@ -1,7 +1,6 @@
 /** The forms of what units say of themselves, signed and plain (docs/reference/unit-reports.md). */
 import type { Refusal } from '../../../base/errors.js'
 import type { Json } from '../../signing/json.js'
-import { isPath } from '../forms/path.js'
 import {
   every,
   hex16,
@@ -20,6 +19,8 @@ import {
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { Label, PlainReport, ReportBody, UnitProblem, UnitReport } from '../types.js'
+import { place } from './read-mode.js'
+import { detailFields } from './report-details.js'
 
 const isNoControl = (c: number): boolean => c >= 0x20 && (c < 0x7f || c > 0x9f)
 
@@ -32,12 +33,6 @@ function word(min: number): Check {
       ? invalid(at, why)
       : wellFormed(value, at)
 }
-
-const prefix: Check = (value, at) =>
-  typeof value === 'string' &&
-  (value === '/' || isPath(value.endsWith('/') ? value.slice(0, -1) : value))
-    ? null
-    : invalid(at, 'must be a path, or a prefix that ends in "/"')
 
 const label = object<Label>({ name: required(word(1)), value: required(word(0)) })
 
@@ -52,12 +47,13 @@ const unit = object<UnitReport>(
   {
     unit: required(word(1)),
     labels: optional(listOf(label, { max: limits.readerLabelsMax })),
-    reads: required(listOf(prefix, { min: 1, max: limits.reportReadsMax })),
+    reads: required(listOf(place, { min: 1, max: limits.reportReadsMax })),
     revision: required(integer()),
     run: optional(word(1)),
     problem: optional(problem),
     presence: optional(oneOf('left', 'unreporting')),
     person: optional(id),
+    ...detailFields,
   },
   (value, at) =>
     textBytesOf(value) <= limits.reportedUnitBytesMax
@@ -106,7 +102,7 @@ export function decodePlainReport(
     : { kind: 'refused', refusal }
 }
 
-/** Returns the size of a unit's name, labels, paths and run. Its reason has a limit of its own. */
+/** Returns the size of a unit's name, labels, paths and run. Its other fields have limits of their own. */
 export function textBytesOf({ unit, labels = [], reads, run = '' }: UnitReport): number {
   let bytes = Buffer.byteLength(unit) + Buffer.byteLength(run)
   for (const { name, value } of labels) bytes += Buffer.byteLength(name) + Buffer.byteLength(value)

@@ -259,5 +259,8 @@ export function every(text: string, holds: (charCode: number) => boolean): boole
   return true
 }
 
+export const flag: Check = (value, at) =>
+  typeof value === 'boolean' ? null : invalid(at, 'must be true or false')
+
 export const onlyTrue: Check = (value, field) =>
   value === true ? null : invalid(field, 'must be true')

@@ -1,5 +1,5 @@
 /** Counts the images and versions that units say they run, and compares them with the approvals. Only a digest is evidence. */
-import { artifactIn, deploymentsPrefix } from '../../../core/approval/index.js'
+import { deploymentsPrefix } from '../../../core/approval/index.js'
 import { filterInSteps, groupInSteps, sortInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
 import { deploymentPath, isDigest, productOf, splitTag } from '../../deployments/index.js'
@@ -19,7 +19,7 @@ export function seesArtifacts({ seesAllOf }: ReadFilter, { folder, targets }: Me
 }
 
 export function artifactOf(unit: KnownUnit): ReportedArtifact | undefined {
-  const text = artifactIn(unit)
+  const text = unit.artifact ?? ''
   return text === '' ? undefined : parseArtifact(text)
 }
 
@@ -39,7 +39,7 @@ export function* countArtifacts(
   itemsMax: number,
 ): Steps<RunningArtifacts | undefined> {
   const heard = yield* filterInSteps(all, ({ unit }) => isHeard(unit))
-  const byText = yield* groupInSteps(heard, ({ unit }) => artifactIn(unit))
+  const byText = yield* groupInSteps(heard, ({ unit }) => unit.artifact ?? '')
   const found: RunningArtifact[] = []
   for (const [text, { length: units }] of byText) {
     if (text === '') continue

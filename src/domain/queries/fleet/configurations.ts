@@ -2,7 +2,7 @@
  * Finds the values that a unit runs. At each path it has the newest write that has reached it, that its reported revision
  * includes, and that it does not hold back. Most units have all the last writes, and then no value is read.
  */
-import { deliveredAt, gapsIn, type Path, type Revision } from '../../../core/approval/index.js'
+import { deliveredAt, type Path, type Revision } from '../../../core/approval/index.js'
 import { eachInSteps } from '../../../base/lists-in-steps.js'
 import { maxOf } from '../../../base/lists.js'
 import type { Steps } from '../../../base/steps.js'
@@ -26,7 +26,7 @@ export interface UnitValues {
   readonly lacks: Folder
 }
 
-type Position = Pick<KnownUnit, 'unit' | 'labels' | 'reads' | 'revision'>
+type Position = Pick<KnownUnit, 'unit' | 'labels' | 'reads' | 'revision' | 'early'>
 
 const fingerprints = new WeakMap<Written, bigint>()
 const predecessors = new WeakMap<Written, Map<Revision, Folder>>()
@@ -43,13 +43,13 @@ export class Configurations {
   }
 
   running(unit: KnownUnit): Steps<UnitValues> {
-    const gaps = [...(gapsIn(unit, 'held-back') ?? []), ...(gapsIn(unit, 'skipped') ?? [])]
-    return this.#at(unit, gaps, gapsIn(unit, 'ahead'))
+    const gaps = [...(unit.heldBack ?? []), ...(unit.skipped ?? [])]
+    return this.#at(unit, gaps, unit.ahead)
   }
 
   /** Returns what the unit would run if it took all that has reached it. */
-  due({ unit, labels = [], reads }: KnownUnit): Steps<UnitValues> {
-    return this.#at({ unit, labels, reads, revision: Infinity }, [])
+  due({ unit, labels = [], reads, early = [] }: KnownUnit): Steps<UnitValues> {
+    return this.#at({ unit, labels, reads, early, revision: Infinity }, [])
   }
 
   *#at(
@@ -60,7 +60,7 @@ export class Configurations {
     const key = `${unit.revision} ${gaps.join()} ${ahead.join()} ${unit.reads.join(' ')}`
     const known = this.#known.get(key)
     if (known !== undefined) return known
-    const early = gapsIn(unit, 'early') ?? []
+    const early = unit.early ?? []
     let latest: Folder = []
     for (const read of withoutCovered(unit.reads)) {
       latest = latest.concat(yield* this.#folders.visible(read))

@@ -1,5 +1,4 @@
 /** Decides the state of a unit, and that of a service in one environment. */
-import { turnOf } from '../../../core/approval/index.js'
 import { driftedSince, isUnwell, whyUnready, type KnownUnit } from '../../rollouts/index.js'
 import type { ServiceCell, ServiceHealth, UnitState } from './types.js'
 
@@ -43,7 +42,7 @@ export function unitStateOf(unit: KnownUnit, isBehind: boolean): UnitState {
   if (revision === 0) return 'starting'
   if (driftedSince(unit) !== undefined) return 'drifted'
   if (whyUnready(unit) !== undefined) return 'unready'
-  if (turnOf(unit) !== undefined) return 'updating'
+  if (unit.turn !== undefined) return 'updating'
   return isBehind ? 'behind' : 'healthy'
 }
 

@@ -1,14 +1,8 @@
 /** Finds each service in each environment, and its units. */
-import {
-  isSystemPath,
-  parseReadMode,
-  readModeTextIn,
-  type Id,
-  type ServiceRecord,
-} from '../../../core/approval/index.js'
+import { isSystemPath, type Id, type ServiceRecord } from '../../../core/approval/index.js'
 import { eachInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
-import { declaredServiceOf, isUnwell, type KnownUnit } from '../../rollouts/index.js'
+import { isUnwell, type KnownUnit } from '../../rollouts/index.js'
 import { releaseTargetAt } from '../../kubernetes/index.js'
 import { listServices } from '../services.js'
 import type { Environments, Location } from '../../wording/documents/index.js'
@@ -70,7 +64,7 @@ function* isService(
 
 /** A program that is given no name of a service uses that of its unit. */
 function givenNameOf(unit: KnownUnit): Id | undefined {
-  const name = declaredServiceOf(unit)
+  const name = unit.readMode?.service
   return name === unit.unit ? undefined : name
 }
 
@@ -161,7 +155,7 @@ class Members {
 
   /** `exec` and the library name their own prefix first. */
   #folderOfUnit(unit: KnownUnit, reads: readonly string[]): string {
-    const kind = parseReadMode(readModeTextIn(unit.labels ?? []))?.kind
+    const kind = unit.readMode?.kind
     const isOrdered = kind === 'environment' || kind === 'library'
     const unshared = reads.filter((read) => !this.isShared(read))
     const own = isOrdered ? unshared.slice(0, 1) : unshared

@@ -2,13 +2,7 @@
 import { eachInSteps } from '../../../base/lists-in-steps.js'
 import { covers } from '../../../base/prefixes.js'
 import type { Steps } from '../../../base/steps.js'
-import {
-  driftedSince,
-  isOnlySignalled,
-  isOnlyWritten,
-  whyUnready,
-  type KnownUnit,
-} from '../../rollouts/index.js'
+import { driftedSince, whyUnready, type KnownUnit } from '../../rollouts/index.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import type { Configurations, UnitValues } from './configurations.js'
 import { unitStateOf } from './health.js'
@@ -59,7 +53,7 @@ export function* countUnits(
     const state = unitStateOf(unit, isBehind || unread.length > 0)
     states[state] = (states[state] ?? 0) + 1
     const group = values && join(groups, withDrift(values, unit))
-    if (group && isOnlyWritten(unit)) group.isOnlyWritten = true
+    if (group && unit.isOnlyWritten === true) group.isOnlyWritten = true
     if (units.push({ unit, state, group, values, unread }) % 64 === 0) yield 0
   }
   const running = [...groups.values()]
@@ -129,7 +123,7 @@ const unreadNote =
 function noteOn(unit: KnownUnit, unread: readonly string[]): string {
   if (driftedSince(unit) !== undefined) return driftedNote
   if (unread.length > 0) return unreadNote
-  return isOnlySignalled(unit) ? signalledNote : ''
+  return unit.isOnlySignalled === true ? signalledNote : ''
 }
 
 export function showUnit(
@@ -160,7 +154,7 @@ export function showUnit(
     ...(group && {
       runs: {
         ...access.titled(group.values.configuration),
-        ...(isOnlyWritten(known) && { isOnlyWritten: true }),
+        ...(known.isOnlyWritten === true && { isOnlyWritten: true }),
       },
     }),
   }

@@ -5,7 +5,7 @@
  *
  * Every node derives the same comparison from the reports, so a replica may ask any of them what to do.
  */
-import { attemptOf, type Hex16, type Ms } from '../../../core/approval/index.js'
+import type { Hex16, Ms } from '../../../core/approval/index.js'
 import { maxOf } from '../../../base/lists.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import { endedRunsOf, isDown, isFailing, loopOf, reportedWithinMs } from '../accidents.js'
@@ -54,7 +54,7 @@ const isHeard = ({ presence, problem }: KnownUnit): boolean =>
 /** Returns the failing replica that makes the next attempt. One whose program has ended waits only for a moment. */
 export function chooseReplica(replicas: readonly KnownUnit[]): KnownUnit | undefined {
   return replicas
-    .filter((unit) => isHeard(unit) && attemptOf(unit)?.kind === 'offer')
+    .filter((unit) => isHeard(unit) && unit.comparison?.kind === 'offer')
     .reduce<KnownUnit | undefined>(
       (first, unit) => (first && compareCodeUnits(first.unit, unit.unit) < 0 ? first : unit),
       undefined,
@@ -68,7 +68,7 @@ export function findAttempt(
   changeId: Hex16,
 ): KnownUnit | undefined {
   return replicas.find((unit) => {
-    const attempt = attemptOf(unit)
+    const attempt = unit.comparison
     return attempt?.kind === kind && attempt.changeId === changeId && isHeard(unit)
   })
 }
@@ -95,7 +95,7 @@ export function advanceComparison(
   nowMs: Ms,
 ): Comparison | Outcome | 'void' {
   const first = replicas.find((one) => one.unit === before.first.unit && isHeard(one))
-  const attempt = first && attemptOf(first)
+  const attempt = first && first.comparison
   if (haveOthersRecovered(before, replicas)) return 'void'
   if (first === undefined || attempt?.changeId !== before.changeId) {
     // A single replica may be stopped by a probe after its restart. Otherwise newer values have come, or it is gone.
@@ -124,7 +124,7 @@ function haveOthersRecovered(
   replicas: readonly KnownUnit[],
 ): boolean {
   const untouched = replicas.filter(
-    (one) => others.has(one.unit) && one.startedAt < beganAt && !attemptOf(one)?.changeId,
+    (one) => others.has(one.unit) && one.startedAt < beganAt && !one.comparison?.changeId,
   )
   const recovered = untouched.filter((one) => isHeard(one) && !isFailing(one) && !one.follows)
   return 2 * recovered.length > Math.max(untouched.length, others.size - 1)
@@ -133,7 +133,7 @@ function haveOthersRecovered(
 function noteRestarts(before: Comparison, replicas: readonly KnownUnit[], nowMs: Ms): Comparison {
   const second = findAttempt(replicas, 'approved', before.changeId)
   if (second !== undefined) {
-    const health = attemptOf(second)?.health
+    const health = second.comparison?.health
     const restartedAt = health === 'starting' ? nowMs : (before.restartedAt ?? nowMs)
     const relapse = before.relapse ?? { at: nowMs, afterMs: nowMs - restartedAt }
     return {

@@ -1,5 +1,5 @@
 /** The comparisons of one service: which change is tested next, what has come out, and what each replica is told. */
-import { attemptOf, type Hex16, type Ms } from '../../../core/approval/index.js'
+import type { Hex16, Ms } from '../../../core/approval/index.js'
 import { maxOf } from '../../../base/lists.js'
 import { isDown } from '../accidents.js'
 import type { KnownUnit, Turn } from '../types.js'
@@ -67,7 +67,7 @@ export class ServiceComparisons {
   noteOffers({ replicas }: Candidate): void {
     const declined = new Set(this.#declinedBy.values())
     for (const unit of replicas)
-      if (attemptOf(unit) && !declined.has(runOf(unit)) && unit.problem?.kind !== 'silent')
+      if (unit.comparison && !declined.has(runOf(unit)) && unit.problem?.kind !== 'silent')
         this.#offeredAt = Math.max(this.#offeredAt, unit.heardAt)
   }
 
@@ -134,7 +134,7 @@ export class ServiceComparisons {
     if (this.#results.has(next.changeId) && nowMs < testedAt(next) + repeatAfterMs) return
     const isBusy = next.replicas.some((unit) => {
       if (unit.presence === 'left') return false
-      const { kind, health } = attemptOf(unit) ?? {}
+      const { kind, health } = unit.comparison ?? {}
       return (
         kind === 'earlier' &&
         (health === 'starting' || health === 'healthy') &&
@@ -153,7 +153,7 @@ export class ServiceComparisons {
   answerTo(unit: KnownUnit | undefined, nowMs: Ms): Turn {
     if (unit !== undefined && this.#order?.unit === unit.unit) return this.#order.turn
     const { min, perReplica, max } = askAgainMs
-    const { kind, changeId } = (unit && attemptOf(unit)) ?? {}
+    const { kind, changeId } = (unit && unit.comparison) ?? {}
     if (changeId === undefined) {
       if (!this.isExpected) return noComparison
       return { state: 'wait', askAgainMs: Math.min(max, min + perReplica * this.#size) }

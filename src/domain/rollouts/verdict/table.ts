@@ -2,7 +2,7 @@
  * Counts the replicas of one service with a change and without it, healthy and failing. That is one row of the table
  * from which decide.ts takes the verdict.
  */
-import { attemptOf, type Ms } from '../../../core/approval/index.js'
+import type { Ms } from '../../../core/approval/index.js'
 import { filterInSteps } from '../../../base/lists-in-steps.js'
 import { minOf } from '../../../base/lists.js'
 import type { Steps } from '../../../base/steps.js'
@@ -21,7 +21,7 @@ import {
   troubleOf,
 } from '../accidents.js'
 import { countsAgainst, suspectsOf, type History } from '../blame.js'
-import { isAwaitingTurn, isTakingTurn } from '../own-labels.js'
+import { isAwaitingTurn, isTakingTurn } from '../known-unit.js'
 import { provenMs } from '../services.js'
 import type { Standing } from '../standing.js'
 import type { Counts, KnownUnit } from '../types.js'
@@ -182,7 +182,7 @@ function* findHarm(
   const harmed = yield* filterInSteps(suspected, (one) => {
     // That undoing a later change has not helped says nothing against one that has run well.
     if (isProven && suspectsOf(one.unit, history).length > 0) return false
-    if (attemptOf(one.unit)?.changeId !== undefined) return false
+    if (one.unit.comparison?.changeId !== undefined) return false
     // Some programs take a change by a restart, so the first ones to run it need not have run before.
     if (!hasControls && !hasTakenIt(one) && (isProven || !ranWithout(one))) return false
     // In the last stage, healthy replicas outweigh one that vanishes or is new, and fewer that fail late.

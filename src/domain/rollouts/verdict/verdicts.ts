@@ -1,11 +1,11 @@
 /** A node's verdicts on the recent changes of the services in trouble. Begin with decide.ts, which has the rules. */
-import { attemptOf, type Hex16, type Ms } from '../../../core/approval/index.js'
+import type { Hex16, Ms } from '../../../core/approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import { maxOf } from '../../../base/lists.js'
 import type { Steps } from '../../../base/steps.js'
 import { countsAgainst, type History } from '../blame.js'
 import { unitForgottenAfterMs } from '../limits.js'
-import { declaredServiceOf, serviceOf } from '../own-labels.js'
+import { serviceOf } from '../known-unit.js'
 import { withPlaces } from '../places.js'
 import { lastStepOf, type Reach } from '../reach.js'
 import type { Failure } from '../stage-evidence.js'
@@ -181,7 +181,7 @@ export class Verdicts {
     for (const { key, replicas } of findings) {
       const { comparisons } = this.#services.get(key)?.verdicts ?? {}
       yield* eachInSteps(replicas, ({ unit }) => {
-        if (comparisons !== undefined && attemptOf(unit) !== undefined)
+        if (comparisons !== undefined && unit.comparison !== undefined)
           answers.set(`${askerOf(unit)}\n${unit.unit}`, comparisons.answerTo(unit, nowMs))
       })
     }
@@ -238,7 +238,7 @@ function* rule(survey: Survey, given: readonly Ranked[], sight: Sight): Steps<Ru
     )
     .sort((a, b) => verdictKinds.indexOf(a.kind) - verdictKinds.indexOf(b.kind))
   const rows = findings.slice(0, rowsMax).map(({ kind, row, replicas: [one], canCompare }) => ({
-    service: one === undefined ? '' : (declaredServiceOf(one.unit) ?? one.unit.person),
+    service: one === undefined ? '' : (one.unit.readMode?.service ?? one.unit.person),
     kind,
     with: row.with,
     without: row.without,

@@ -1,5 +1,12 @@
 /** How the OpenAPI document describes `/config/*` and `/reports`. */
-import type { Label, PlainReport, UnitProblem, UnitReport } from '../../../core/approval/index.js'
+import type {
+  Label,
+  PlainReport,
+  ReadMode,
+  ReportDetails,
+  UnitProblem,
+  UnitReport,
+} from '../../../core/approval/index.js'
 import {
   answerWith,
   described,
@@ -118,7 +125,13 @@ export const configOperations = described(
   },
 )
 
-const unit = objectOf<Omit<UnitReport, 'person'>>(
+/** The other details serve our own programs, and config.proto describes them. */
+type OwnProgramsReport = Omit<
+  UnitReport,
+  'person' | Exclude<keyof ReportDetails, 'artifact' | 'readMode' | 'isWaiting'>
+>
+
+const unit = objectOf<OwnProgramsReport>(
   {
     unit: explained(text, "The replica's name."),
     labels: optional(listOf(objectOf<Label>({ name: text, value: text }))),
@@ -134,6 +147,16 @@ const unit = objectOf<Omit<UnitReport, 'person'>>(
       }),
     ),
     presence: optional(explained(text, '`left` in its last report.')),
+    artifact: optional(explained(text, 'The image or version that it runs.')),
+    readMode: optional(
+      objectOf<Pick<ReadMode, 'kind' | 'service' | 'hasIdentity' | 'allowed'>>({
+        kind: explained(text, '`environment` or `library`.'),
+        service: optional(text),
+        hasIdentity: explained(boolean, 'It can open secrets.'),
+        allowed: optional(texts),
+      }),
+    ),
+    isWaiting: optional(explained(boolean, 'It waits for its first values.')),
   },
   'ReplicaReport',
 )

@@ -1,5 +1,5 @@
 /** Compares what a node knows of units with its changes: for one reader's question, and for the metrics. */
-import { unreadyLabel, type Hex16, type Path, type Revision } from '../../../core/approval/index.js'
+import type { Hex16, Path, Revision } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { filterInSteps } from '../../../base/lists-in-steps.js'
 import { paced } from '../../../base/pacing.js'
@@ -183,10 +183,10 @@ function withoutClosedReasons(
   seesAllOf: AdoptionQuery['seesAllOf'],
 ): Steps<readonly KnownUnit[]> {
   return mapInSteps(units, (unit) => {
-    const { problem, labels = [] } = unit
-    const hasReason = problem?.why !== undefined || labels.some(({ name }) => name === unreadyLabel)
+    const { problem } = unit
+    const hasReason = problem?.why !== undefined || unit.unready !== undefined
     if (!hasReason || unit.reads.every(seesAllOf)) return unit
-    const shown = { ...unit, labels: labels.filter(({ name }) => name !== unreadyLabel) }
+    const { unready: _unready, ...shown } = unit
     if (problem === undefined) return shown
     const { kind, revision, since } = problem
     return { ...shown, problem: { kind, revision, since } }

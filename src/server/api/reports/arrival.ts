@@ -1,5 +1,5 @@
 /** Tells those who are about to make a choice how long it will take to reach all units. */
-import { turnOf, type Path } from '../../../core/approval/index.js'
+import type { Path } from '../../../core/approval/index.js'
 import { filterInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
 import { explainArrival, Reach } from '../../../domain/rollouts/index.js'
@@ -20,7 +20,7 @@ export function* arrivalAt(
   )
   const doubt = port.isComplete() ? [] : ['This node may not have heard of all replicas yet.']
   // The page would move its buttons with each turn, so only a preview says this.
-  if (isPreview && readers.some((unit) => turnOf(unit) !== undefined))
+  if (isPreview && readers.some((unit) => unit.turn !== undefined))
     doubt.push('The rolling restart for an earlier change is not over, which can delay it.')
   return { arrival: [...(yield* explainArrival(readers, port.turnTimes.msOf, paths)), ...doubt] }
 }

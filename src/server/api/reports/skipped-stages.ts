@@ -15,7 +15,7 @@ import { refusal, type Refusal } from '../../../base/errors.js'
 import { filterInSteps } from '../../../base/lists-in-steps.js'
 import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
-import { isWaiting, Reach } from '../../../domain/rollouts/index.js'
+import { Reach } from '../../../domain/rollouts/index.js'
 import type { UnitsPort } from '../../node/ports/index.js'
 import type { ChangeView, MachineReads } from '../../../domain/queries/index.js'
 import { payloadWord, type Envelope } from '../../../core/signing/index.js'
@@ -104,7 +104,7 @@ export class SkippedStagesCheck implements SubmitCheck {
       // A reader without reports does not say whether it runs. If it reads only this folder, it has nothing to run with.
       if (unit.presence === 'unreporting')
         return folder === undefined || unit.reads.some((one) => !isWithin([folder], one))
-      return unit.revision > 0 && !isWaiting(unit)
+      return unit.revision > 0 && unit.isWaiting !== true
     })
     return running.length > 0
   }

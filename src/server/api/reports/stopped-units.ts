@@ -1,8 +1,8 @@
 /** Finds the services whose units refuse a change, wait behind stopped turns, or stay behind without saying why. */
-import { deploymentsPrefix, readModeTextIn, stoppedLabel } from '../../../core/approval/index.js'
+import { deploymentsPrefix } from '../../../core/approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
-import { isRestartDue, type KnownUnit } from '../../../domain/rollouts/index.js'
+import { takesAtRestart, type KnownUnit } from '../../../domain/rollouts/index.js'
 import type { ReaderFinding } from '../../../domain/queries/index.js'
 import { behindMsMax, sightingsPerSourceMax } from './limits.js'
 
@@ -21,7 +21,7 @@ const isThere = ({ presence, problem, isReplaced }: KnownUnit): boolean =>
 
 /** A program may be meant to restart late, and a release may take many minutes to roll out. */
 const mayTakeLong = (unit: KnownUnit): boolean =>
-  isRestartDue(unit) || unit.reads.every((path) => path.startsWith(deploymentsPrefix))
+  takesAtRestart(unit) || unit.reads.every((path) => path.startsWith(deploymentsPrefix))
 
 export class StoppedUnits {
   #queues: ReadonlyMap<string, Queue> = new Map();
@@ -63,15 +63,15 @@ export class StoppedUnits {
       const { person, signer, problem, reads } = unit
       const isRefusing = problem?.kind === 'refused'
       const isBehind = nowMs - (this.#queueOf(unit)?.movedAtMs ?? nowMs) >= behindMsMax
-      const isStopped = unit.labels?.some(({ name }) => name === stoppedLabel) === true
+      const isStopped = unit.turn?.isStopped === true
       if (!isRefusing && !isBehind && !isStopped) return
       const kind = isRefusing ? 'refusing' : isStopped ? 'stopped' : 'behind'
       const key = `${kind} ${person} ${signer} ${reads.join(' ')}`
       const finding = found.get(key) ?? {
         kind,
         person,
-        // A unit of an older build does not say when it waits on purpose.
-        isFault: isRefusing || (isBehind && readModeTextIn(unit.labels) !== ''),
+        // Somebody's own program may not say when it waits on purpose.
+        isFault: isRefusing || (isBehind && unit.readMode !== undefined),
         units: 0,
         revision: isRefusing ? problem.revision : unit.revision,
         ...(reads.every(isPublic) && { name: unit.unit }),

@@ -1,5 +1,5 @@
 /** Answers the units that ask for their turn. Many ask at once, so they share one list of units and one queue. */
-import { appliedByDefault, turnOf, type Revision } from '../../../core/approval/index.js'
+import { appliedByDefault, type Revision } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { filterInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import { minOf } from '../../../base/lists.js'
@@ -100,7 +100,7 @@ export class TurnQueues {
       (one) => one.presence === 'reporting' && one.reads.join() === reads.join(),
     )
     const own = named.find(({ signer, person }) => signer === person || signer === question.relay)
-    const isUnannounced = own?.problem?.kind === 'failing' && turnOf(own)?.state !== 'waiting'
+    const isUnannounced = own?.problem?.kind === 'failing' && own.turn?.state !== 'waiting'
     // Until its latest report arrives, a unit has no place, or the one that it has just used.
     if (
       own === undefined ||
@@ -247,10 +247,10 @@ export class TurnQueues {
     const oldest = finished.length === 0 ? 0 : minOf(finished.map(lastStepOf))
     const [waiting] = yield* filterInSteps(
       service,
-      (unit) => (turnOf(unit)?.revision ?? oldest) < oldest,
+      (unit) => (unit.turn?.revision ?? oldest) < oldest,
     )
     if (waiting === undefined) return []
-    const delivery = { changeId: '', moves: [{ index: turnOf(waiting)?.revision ?? 0 }] }
+    const delivery = { changeId: '', moves: [{ index: waiting.turn?.revision ?? 0 }] }
     return [{ reach: new Reach({ delivery, paths: waiting.reads }), applied: appliedByDefault }]
   }
 }

@@ -4,6 +4,7 @@
  */
 import { covers } from '../../../base/prefixes.js'
 import type { TimeSlices } from '../../../base/time-slices.js'
+import { isReadMode } from '../../../core/approval/index.js'
 import type { NodeId } from '../../../core/raft/index.js'
 import type { RiskReport, Subject } from '../../../domain/risk/index.js'
 import { asJson, type Json } from '../../../core/signing/index.js'
@@ -59,7 +60,9 @@ export class Consumers {
     this.#reported.set(from, {
       atMs: this.#options.clock.monotonicMs(),
       all,
-      modes: modes.slice(0, watchModesMax),
+      modes: modes
+        .slice(0, watchModesMax)
+        .filter(({ mode }) => mode !== undefined && isReadMode(mode)),
     })
   }
 

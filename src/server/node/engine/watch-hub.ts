@@ -6,7 +6,7 @@
  *
  * Neither phase blocks the event loop. Live watchers that do not fit into an iteration get their batches in a later one.
  */
-import { readModeLengthMax } from '../../../core/approval/index.js'
+import { isReadMode, parseReadMode } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { prefixesIn } from '../../../base/prefixes.js'
 import type { TimeSlices } from '../../../base/time-slices.js'
@@ -97,11 +97,12 @@ export class WatchHub {
   }
 
   /** Returns the function that forgets it again. */
-  #noteMode({ prefix, within, readMode }: WatchRequest, watcher: Watcher): () => void {
-    if (readMode === undefined || readMode.length > readModeLengthMax) return () => undefined
-    const key = `${watcher.group.prefixes.join()} ${readMode}`
-    const mode = { prefix, ...(within && { within }), readMode }
-    const alike = this.#modes.get(key) ?? { mode, watchers: new Set() }
+  #noteMode(request: WatchRequest, watcher: Watcher): () => void {
+    const { prefix, within, readMode = '', mode = parseReadMode(readMode) } = request
+    if (mode === undefined || !isReadMode(mode)) return () => undefined
+    const key = JSON.stringify([watcher.group.prefixes, mode])
+    const way = { prefix, ...(within && { within }), mode }
+    const alike = this.#modes.get(key) ?? { mode: way, watchers: new Set() }
     if (this.#modes.size < watchModesMax) this.#modes.set(key, alike)
     alike.watchers.add(watcher)
     return () => {

@@ -1,6 +1,7 @@
 import type { CertificateSummary } from '../../../base/certificates.js'
 import type { CountersignError } from '../../../base/errors.js'
 import type { Range } from '../../../base/prefixes.js'
+import type { ReadMode } from '../../../core/approval/index.js'
 import type { Message, NodeId } from '../../../core/raft/index.js'
 import type {
   FetchAnswer,
@@ -195,7 +196,7 @@ export interface Peers {
   stop(): Promise<void>
 }
 
-/** How a watcher says that it reads (approval/read-mode.ts). */
+/** How a watcher says that it reads. */
 export interface WatchMode extends Range {
-  readonly readMode: string
+  readonly mode?: ReadMode
 }

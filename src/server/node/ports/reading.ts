@@ -1,4 +1,4 @@
-import type { Reader } from '../../../core/approval/index.js'
+import type { Reader, ReadMode } from '../../../core/approval/index.js'
 import type { Range } from '../../../base/prefixes.js'
 import type { NodeId } from '../../../core/raft/index.js'
 import {
@@ -41,6 +41,7 @@ export interface WatchRequest extends Range {
   readonly consumer?: string
   /** How the watcher says that it reads. */
   readonly readMode?: string
+  readonly mode?: ReadMode
   /** Selects the stage of a rollout. Absent for an anonymous reader. */
   readonly reader?: Reader
   /** If true, the watcher gets each step of a rollout, whomever it reaches. Edges ask for that. */

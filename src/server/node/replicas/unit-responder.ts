@@ -4,7 +4,6 @@
  */
 import { randomBytes } from 'node:crypto'
 import {
-  attemptOf,
   features,
   hasFeature,
   unitReportsTrigger,
@@ -167,7 +166,7 @@ export class UnitResponder {
         unit.problem !== undefined ||
         (unit.stops?.length ?? 0) > 1 ||
         isFailing(unit) ||
-        attemptOf(unit) !== undefined,
+        unit.comparison !== undefined,
     )
     this.#isWatching = known.length > 0 && isComplete && isInTouch()
     if (!this.#isWatching) {

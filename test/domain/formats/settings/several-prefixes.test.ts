@@ -1,5 +1,4 @@
 import t from 'tap'
-import { parseReadMode, writeReadMode } from '../../../../src/core/approval/index.js'
 import { deliver, findUndeliverable } from '../../../../src/domain/formats/settings/deliver.js'
 import { findClashes } from '../../../../src/domain/formats/settings/several-prefixes.js'
 import type { Json } from '../../../../src/core/signing/index.js'
@@ -99,13 +98,5 @@ void t.test('a shared value that cannot be delivered is blamed by its own path',
     valuesOf({ pool: 1 }, { PATH: '/tmp' }),
   )
   t.strictSame(fault?.blame.paths, [`${shared}PATH`])
-  t.end()
-})
-
-void t.test('a unit can say which prefixes one file joins', (t) => {
-  const inputs = [{ ...reading, as: 'yaml', isOptional: false }]
-  const text = writeReadMode({ kind: 'files', hasIdentity: false, inputs })
-  t.equal(text, 'files in=/prod/ yaml=shop/,shared/')
-  t.strictSame(parseReadMode(text)?.inputs, inputs)
   t.end()
 })

@@ -96,7 +96,7 @@ await t.test('a unit that holds a change back runs the later ones without it', (
   const changeId = scene.set({ 'shop/b': 1 })
   scene.start('library')
   scene.start('exec', {
-    labels: [{ name: 'countersign/held-back', value: String(revision) }],
+    heldBack: [revision],
     problem: { kind: 'refused', revision, since: 5 },
   })
   t.hasStrict(scene.cell(), {
@@ -117,7 +117,7 @@ await t.test('a unit still lacks a held-back value that a rollback has restored'
     const changeId = scene.set({ 'shop/a': 'corrected', 'shop/b': round })
     scene.rollBack(changeId)
     scene.start(`exec${round}`, {
-      labels: [{ name: 'countersign/held-back', value: String(revision) }],
+      heldBack: [revision],
       problem: { kind: 'refused', revision, since: 5 },
     })
     t.hasStrict(scene.cell().running[0], { changeId, without: [held], isLatest: false })

@@ -2,7 +2,7 @@
 /** What the view of services says about images, releases, the deployments that wait, and what the replicas run. */
 import t from 'tap'
 import { linkedId } from '../../../../src/core/approval/linked-change.js'
-import { withArtifact } from '../../../../src/core/approval/index.js'
+import { artifactOf } from '../../../../src/core/approval/index.js'
 import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
 import {
   cellFacts,
@@ -61,8 +61,7 @@ class Shop extends FleetScene {
 
   /** Adds a replica that says it runs this. */
   run(artifact: string, more: Partial<KnownUnit> = {}): void {
-    const { labels = [] } = withArtifact({ unit: '', reads: [], revision: 0 }, artifact)
-    this.start(`shop-${this.units.length}`, { labels, ...more })
+    this.start(`shop-${this.units.length}`, { artifact: artifactOf(artifact), ...more })
   }
 
   deployed(isBrief = true): readonly string[] {

@@ -114,8 +114,7 @@ await t.test('a unit with edited files is shown apart, and hides no failure', (t
   const scene = new FleetScene()
   scene.describe('shop', '/prod/shop/**')
   scene.set({ 'shop/a': 1 })
-  const labels = [{ name: 'countersign/drifted', value: 'no time' }]
-  scene.start('edited', { labels })
+  scene.start('edited', { driftedAt: 0 })
   for (const name of ['a', 'b']) scene.start(name)
   t.hasStrict(scene.cell(), {
     health: 'drifted',
@@ -127,7 +126,7 @@ await t.test('a unit with edited files is shown apart, and hides no failure', (t
     why: /restart the agent/,
     since: /^\d+$/,
   })
-  scene.start('broken', { labels, problem: { kind: 'failing', revision: 1, since: 1 } })
+  scene.start('broken', { driftedAt: 0, problem: { kind: 'failing', revision: 1, since: 1 } })
   t.equal(scene.cell().health, 'failing')
   t.end()
 })
@@ -136,7 +135,7 @@ await t.test('a unit that has only written its files is marked, and stays in its
   const scene = new FleetScene()
   scene.set({ 'shop/a': 1 })
   scene.start('known')
-  scene.start('written', { labels: [{ name: 'countersign/written', value: 'yes' }] })
+  scene.start('written', { isOnlyWritten: true })
   t.hasStrict(scene.cell(), { health: 'healthy', running: [{ units: 2, isOnlyWritten: true }] })
   const marked = scene.service().units.filter(({ runs }) => runs?.isOnlyWritten === true)
   t.same(
@@ -150,7 +149,7 @@ await t.test('a unit that is not healthy yet says why, and is no failure', (t) =
   const scene = new FleetScene()
   scene.set({ 'shop/a': 1 })
   scene.start('well')
-  scene.start('slow', { labels: [{ name: 'countersign/unready', value: 'got the status 404' }] })
+  scene.start('slow', { unready: 'got the status 404' })
   t.hasStrict(scene.cell(), { health: 'updating', states: { healthy: 1, unready: 1 } })
   const { response } = servicesMethods.get
   const { units } = response.decode(response.encode({ ...scene.service(), revision: 1 }))
@@ -195,7 +194,7 @@ await t.test('restricted values leave no trace, even after a reader of them has 
   scene.write({ '/staging/shop/a': 1, '/staging/shop/closed/a': 1 })
   scene.set({ 'shop/a': 1 })
   scene.set({ 'shop/closed/a': 1 }, { title: 'canary' })
-  scene.start('old', { labels: [{ name: 'countersign/unready', value: 'canary' }] })
+  scene.start('old', { unready: 'canary' })
   scene.set({ 'shop/closed/a': 'canary' }, { title: 'canary' })
   scene.propose({ 'shop/closed/b': 1 }, { title: 'canary' })
   scene.start('new', { problem: { kind: 'failing', revision: 1, since: 1, why: 'canary' } })

@@ -1,5 +1,5 @@
 /** Plays changes on a fleet that its seed describes, and returns which of the four properties of rollouts it broke. */
-import { turnOf, type Stage } from '../../../../src/core/approval/index.js'
+import type { Stage } from '../../../../src/core/approval/index.js'
 import type { Reach } from '../../../../src/domain/rollouts/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import { symptoms } from '../units/sim-program.js'
@@ -206,7 +206,7 @@ class Run {
 
   #isSettled(): boolean {
     if (this.#scenario.size === 0) return true
-    if (this.#fleet.replicas.some(({ process }) => turnOf(process?.lastReport ?? {}))) return false
+    if (this.#fleet.replicas.some(({ process }) => process?.lastReport?.turn)) return false
     return this.#changes.every((change) =>
       isUndone(change)
         ? this.#recovered.has(change.changeId)

@@ -1,5 +1,4 @@
 /** Lets two causes of trouble meet, the second at some phase of the first, and returns which properties that broke. */
-import { attemptOf } from '../../../../src/core/approval/index.js'
 import type { TroubleStep } from '../../../../src/domain/wording/review/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import { minute } from '../../../support/state-machine/harness.js'
@@ -116,7 +115,7 @@ class Night {
   }
 
   get isComparing(): boolean {
-    return this.shop.replicas.some(({ process }) => attemptOf(process?.lastReport ?? {})?.changeId)
+    return this.shop.replicas.some(({ process }) => process?.lastReport?.comparison?.changeId)
   }
 
   /** The harmful changes that are still active. */

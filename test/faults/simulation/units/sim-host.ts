@@ -1,5 +1,4 @@
 /** The machine of one replica in a generated history: its disk, its network, its supervisor, and their faults. */
-import { stoppedLabel } from '../../../../src/core/approval/index.js'
 import type { Turn, TurnQuestion } from '../../../../src/domain/rollouts/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { AtRest } from './at-rest.js'
@@ -19,8 +18,7 @@ export interface World {
 
 /** The report is what `status` shows. */
 export const isBehindStop = ({ witness, process }: SimHost): boolean =>
-  witness.turn?.state === 'stopped' &&
-  process?.lastReport?.labels?.some(({ name }) => name === stoppedLabel) === true
+  witness.turn?.state === 'stopped' && process?.lastReport?.turn?.isStopped === true
 
 export class SimHost {
   readonly name: string

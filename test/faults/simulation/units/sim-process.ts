@@ -217,10 +217,8 @@ export class SimProcess {
           return Promise.resolve()
         },
       },
-      reader: {
-        unit: name,
-        labels: [{ name: 'countersign/reads', value: `environment service=${service}` }],
-      },
+      reader: { unit: name },
+      readMode: { kind: 'environment', service, hasIdentity: false },
       reads: this.#prefixes,
       key: undefined,
       everyMs,

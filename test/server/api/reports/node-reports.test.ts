@@ -140,8 +140,7 @@ await t.test('a node with a wrong clock calls no unit silent that its peer hears
 
 await t.test('a failed check of a start is no failure, and is told only to readers', async (t) => {
   const { a, b, until, signed } = twoNodes()
-  const labels = [{ name: 'countersign/unready', value: 'timed out' }]
-  const units = [unit('slow', { revision: revision - 1, labels })]
+  const units = [unit('slow', { revision: revision - 1, unready: 'timed out' })]
   await (await clientOf(t, a)).report(signed('bob', { units }))
   await until(() => atOnce(b.units()).length === 1)
   const reasons = { alice: 'it is starting, and its last health check timed out', bob: undefined }
@@ -304,7 +303,7 @@ await t.test('a relay passes drift and its end on before its next heartbeat', as
       return Promise.resolve()
     },
   })
-  const drifted = { labels: [{ name: 'countersign/drifted', value: '1' }] }
+  const drifted = { driftedAt: 1 }
   const counts: number[] = []
   for (const fields of [{}, {}, drifted, drifted, {}]) {
     nowMs += 10

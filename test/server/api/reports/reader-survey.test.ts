@@ -86,7 +86,7 @@ await t.test(
 await t.test('units that take a change in turns are not stuck, and the one that stays is', (t) => {
   const { state, after } = setup()
   state.units = ['a', 'b', 'c'].map((name) =>
-    unit(name, { revision: 1, labels: [{ name: 'countersign/reads', value: 'library' }] }),
+    unit(name, { revision: 1, readMode: { kind: 'library', hasIdentity: false } }),
   )
   t.same(after(0), [])
   for (const [at, name] of ['a', 'b'].entries()) {

@@ -1,6 +1,5 @@
 /** A node keeps the stages of first values, and of paths without a service, that running units read. */
 import t from 'tap'
-import { waitingLabel } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
 import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
 import { SkippedStagesCheck } from '../../../../src/server/api/reports/skipped-stages.js'
@@ -54,7 +53,7 @@ await t.test('only a unit that runs and reads them keeps their stages', async (t
     [{ presence: 'unreporting', revision: 0 }, refused],
     [{ ...own, presence: 'unreporting', revision: 0 }, accepted],
     [{ ...own, revision: 0 }, accepted],
-    [{ ...own, labels: [{ name: waitingLabel, value: 'yes' }] }, accepted],
+    [{ ...own, isWaiting: true }, accepted],
     [{ presence: 'left' }, accepted],
     [{ reads: ['/prod/web/'] }, accepted],
   ]

@@ -240,8 +240,7 @@ await t.test(
 )
 
 await t.test('a unit that has given one change up takes turns with the next', async (t) => {
-  const labels = [{ name: 'countersign/skipped', value: '10' }]
-  const refusing = { ...trouble('refused', 10, 0), revision: 5, labels }
+  const refusing = { ...trouble('refused', 10, 0), revision: 5, skipped: [10] }
   const units = [
     unit('shop-0', refusing),
     unit('shop-1', refusing),
@@ -256,15 +255,15 @@ await t.test('a unit that has given one change up takes turns with the next', as
 })
 
 await t.test('a delivery that units offer to take alone has turns of its own', async (t) => {
-  const turn = (value: string) => ({ name: 'countersign/turn', value })
   const past = {
     revision: 5,
-    labels: [turn('waiting 10'), { name: 'countersign/ahead', value: '30' }],
+    turn: { state: 'waiting', revision: 10 } as const,
+    ahead: [30],
   }
   const fields: ReturnType<typeof kinds> = {
     ...kinds(5, 10),
-    offers: { revision: 5, labels: [turn('waiting 10 10 30')] },
-    passes: { revision: 5, labels: [turn('taking 30 30')] },
+    offers: { revision: 5, turn: { state: 'waiting', revision: 10, alone: [10, 30] } as const },
+    passes: { revision: 5, turn: { state: 'taking', revision: 30, alone: [30] } as const },
     past,
     hit: { ...trouble('failing', 30, 0), ...past },
     born: trouble('failing', 30, 0),
@@ -293,9 +292,9 @@ await t.test('a delivery that units offer to take alone has turns of its own', a
 })
 
 await t.test('an end that wrote nothing passes a stop on one unit at a time', async (t) => {
-  const labels = [{ name: 'countersign/turn', value: `waiting 10 ${unwrittenEnd}` }]
+  const offers = { turn: { state: 'waiting', revision: 10, alone: [unwrittenEnd] } } as const
   const passing = async (other: Partial<KnownUnit>, waitedMs = hour): Promise<string[]> => {
-    const fields = [{ labels }, { labels }, trouble('failing', 10, 0), other]
+    const fields = [offers, offers, trouble('failing', 10, 0), other]
     const units = fields.map((one, at) => unit(`shop-${at}`, one))
     const names = ['shop-0', 'shop-1']
     const turns = await Promise.all(
@@ -315,12 +314,12 @@ await t.test('a new unit learns what its replicas leave out, however old that is
   const leaving = (gap: string): Partial<KnownUnit> => ({
     revision: 12,
     problem: { kind: 'refused', revision: 10, since: 0 },
-    labels: [{ name: `countersign/${gap}`, value: '10' }],
+    [gap]: [10],
   })
   const rejects = leaving('skipped')
   for (const [what, fleet, expected] of [
     ['a rejection', [rejects, {}], [[change.changeId], []]],
-    ['what a check refuses', [leaving('held-back')], [[], [change.changeId]]],
+    ['what a check refuses', [leaving('heldBack')], [[], [change.changeId]]],
     ['not what one of them runs', [rejects, { revision: 12 }], [[], []]],
     ['not from another key', [{ ...rejects, person: 'liar' }], [[], []]],
     ['not from a false relay', [{ ...rejects, signer: 'liar' }], [[], []]],

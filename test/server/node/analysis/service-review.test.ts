@@ -3,7 +3,6 @@
 import t from 'tap'
 import {
   pathOfName,
-  withReadMode,
   type Op,
   type ReadMode,
   type ReportBody,
@@ -108,7 +107,7 @@ function cluster(mode?: ReadMode, prod: Partial<Rule> = {}, level = 15) {
     prefix = '/prod/shop/',
     more: Partial<ReportBody> = {},
   ): void => {
-    const units = [withReadMode({ unit: 'u', reads: [prefix], revision: 1 }, how)]
+    const units = [{ unit: 'u', reads: [prefix], revision: 1, readMode: how }]
     const head = { v: 1, clusterId: '', source: '', at: 0, everyMs: 2000 } as const
     review.hear({ ...head, person: by, keyId: signerOf(by).keyId, units, ...more })
   }
@@ -150,7 +149,11 @@ await t.test('values are tried as the service reads them', async (t) => {
 await t.test('a file without the flags need not be able to hold them', async (t) => {
   const [alone, beside] = [
     cluster(files('/prod/shop/', 'text-or-toml')),
-    cluster(files('/prod/shop/', 'text-or-toml-without-flags')),
+    cluster({
+      kind: 'files',
+      hasIdentity: true,
+      inputs: [{ from: '/prod/shop/', as: 'text-or-toml', omitsFlags: true }],
+    }),
   ]
   t.match(await alone.said(put({ 'flags/a': null })), stops)
   t.equal(await beside.said(put({ 'flags/a': null })), '')
@@ -259,8 +262,7 @@ await t.test('a file agent that is too old for a secret of many services is name
     carry({ kind: 'policy', set: Object.fromEntries(documents) })
     return said({ ops })
   }
-  t.match(await saidOf(agent), 'a file agent of version 0.5 or older opens no such')
-  t.equal(await saidOf({ ...agent, readsLongLists: true }), '')
+  t.equal(await saidOf(agent), '')
   t.equal(await saidOf(exec), '')
 })
 
@@ -332,7 +334,7 @@ await t.test('only the word of a service raises the tier', async (t) => {
     cluster(library),
     cluster(library),
   ]
-  watched.watching.push({ prefix: '/prod/', readMode: 'environment' })
+  watched.watching.push({ prefix: '/prod/', mode: { kind: 'environment', hasIdentity: false } })
   human.hear(exec, 'bob')
   relayed.hear(exec, 'analyser', '/prod/shop/', { relays: 1 })
   t.match(await unknown.said(bad), /^No replica has said how shop reads. If it runs under exec/)

@@ -3,7 +3,6 @@
 import t from 'tap'
 import {
   readsOfDefaultPrefixes,
-  withReadMode,
   type ReadMode,
   type UnitReport,
 } from '../../../../src/core/approval/index.js'
@@ -98,7 +97,7 @@ function cluster(prefixes: readonly string[], mode?: ReadMode) {
     watchModes: () => [],
   })
   const hear = (how: ReadMode, reads: readonly string[], more: Partial<UnitReport> = {}): void => {
-    const units = [withReadMode({ unit: 'u', reads, revision: 1, ...more }, how)]
+    const units = [{ unit: 'u', reads, revision: 1, readMode: how, ...more }]
     const head = { v: 1, clusterId: '', source: '', at: 0, everyMs: 2000 } as const
     review.hear({ ...head, person: 'shop', keyId: signerOf('shop').keyId, units })
   }

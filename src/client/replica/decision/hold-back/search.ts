@@ -115,7 +115,7 @@ function selectAttempt({ newest, record: { running } }: Search, attempt: Attempt
   const latest = held.find(({ deliveredAt }) => deliveredAt === newest.upTo)
   if (latest === undefined) return { ...newest, values, held, isWhole: false }
   if (wasTried(latest.fault) && running?.values.equals(values) === true) return { ...running, held }
-  // Nodes of release 0.3 take a change as applied once a unit reports its revision, so the unit stays just below it.
+  // A unit that reports a revision has the delivery of that revision, so it stays just below those that it holds back.
   let { upTo } = newest
   while (held.some(({ deliveredAt }) => deliveredAt === upTo)) upTo -= 1
   return { ...newest, values: values.with(new Map(), upTo), upTo, held, isWhole: false }

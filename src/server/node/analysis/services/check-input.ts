@@ -310,7 +310,9 @@ export class InputCheck {
     view: View,
   ): Promise<readonly Cause[]> {
     if (takesAll(input)) return []
-    const key = [input.as, input.isOptional, ...allowed].join(' ')
+    const key = [input.as, input.isOptional === true, input.omitsFlags === true, ...allowed].join(
+      ' ',
+    )
     const known = view.dryRuns.get(key)
     if (known !== undefined) return known
     // Nobody may learn whether a restricted value equals an open one.

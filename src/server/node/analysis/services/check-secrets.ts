@@ -1,7 +1,6 @@
 /** What can be told of a sealed value without opening it: for whom it is sealed, and whether it is text. */
 import {
   isSealedBinary,
-  listedInHeader,
   readSealedFor,
   recipientMark,
   type FileInput,
@@ -80,10 +79,6 @@ function whyClosed(
     // A service with a key of its own, as in a KMS, takes the ciphertext from the library or from a template.
     if (mode?.kind !== 'environment') return undefined
     return { path, why: `${path} is sealed with an external key.`, advice: 'Seal it with --seal.' }
-  }
-  if (mode?.kind === 'files' && mode.readsLongLists !== true && listedInHeader(sealed) !== null) {
-    const why = `${path} is sealed for ${targets.length} services, and a file agent of version 0.5 or older opens no such secret.`
-    return { path, why, advice: 'First upgrade its file agents.' }
   }
   const own = [person, mode?.service].flatMap((name) => services.get(name ?? '') ?? [])
   // The name does not matter: the old and the new name of a service share one identity.

@@ -12,7 +12,6 @@ import {
 import { eachInSteps } from '../../../../base/lists-in-steps.js'
 import { pushAll } from '../../../../base/lists.js'
 import { paced } from '../../../../base/pacing.js'
-import { withoutFlags, isLiveInput, livePlacesOf } from '../../../../domain/flags/index.js'
 import type { ChangeScene, Writes } from '../../../../domain/queries/index.js'
 import { checkParts } from './check-parts.js'
 import { findLockOut, findStrandedSecrets, findUnverifiable, isRetired } from './check-rights.js'
@@ -154,13 +153,14 @@ function inputsOf(
   { mode, reads, person, gained }: KnownReader,
   { after }: ChangeScene,
 ): readonly FileInput[] {
-  if (mode?.kind === 'files') return (mode.inputs ?? []).filter((input) => !isLiveInput(input))
+  if (mode?.kind === 'files') return mode.inputs ?? []
   if (mode === undefined && after.services.get(person ?? '')?.status !== 'active') return []
   const settings = reads.filter((from) => mode !== undefined || !from.startsWith(deploymentsPrefix))
-  const environment = livePlacesOf(mode).length > 0 ? `environment${withoutFlags}` : 'environment'
+  const omitsFlags = (mode?.live ?? []).length > 0
   const inputs = settings.map((from) => ({
     from,
-    as: mode?.kind === 'library' || !from.endsWith('/') ? 'any' : environment,
+    as: mode?.kind === 'library' || !from.endsWith('/') ? 'any' : 'environment',
+    omitsFlags,
     isOptional: mode === undefined && !from.endsWith('/'),
   }))
   const [first, ...shared] = inputs.filter(({ from }) => from.endsWith('/'))

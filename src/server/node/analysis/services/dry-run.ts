@@ -22,12 +22,11 @@ import type { ChangeScene, ReadFilter } from '../../../../domain/queries/index.j
 import type { Json } from '../../../../core/signing/index.js'
 import type { EntryContent } from '../../../../core/state-machine/index.js'
 import { checkClashes, type ChangedValues, type Switch, type Values } from './clashes.js'
-import { withoutFlags } from '../../../../domain/flags/index.js'
 import type { Cause } from './faults.js'
 import { flatWeightOf, type Contents } from './stored-values.js'
 
 interface Demand {
-  /** `as` may also be `environment`, and may end in {@link withoutFlags}. */
+  /** `as` may also be `environment`. */
   readonly input: FileInput
   readonly allowed: readonly string[]
 }
@@ -163,11 +162,9 @@ function findFault(
   { input, allowed }: Demand,
   values: Values,
 ): (Cause & { readonly paths: readonly string[] }) | undefined {
-  const { from, shared } = input
+  const { from, shared, as: form, omitsFlags = false } = input
   const value = values.get(from)
   if (value === undefined && !from.endsWith('/')) return undefined
-  const omitsFlags = input.as.endsWith(withoutFlags)
-  const form = omitsFlags ? input.as.slice(0, -withoutFlags.length) : input.as
   const isText = form.startsWith('text-or-') && typeof value === 'string'
   const name = isText ? 'text' : form.replace(/^text-or-/, '')
   const as = name === 'environment' ? name : settingsFormats.find((format) => format === name)

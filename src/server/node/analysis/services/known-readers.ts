@@ -1,8 +1,6 @@
 /** Remembers how the units of each service read, also while none of them runs. */
 import {
   isAtOrBelow,
-  parseReadMode,
-  readModeTextIn,
   type Hex32,
   type Id,
   type Ms,
@@ -10,7 +8,7 @@ import {
   type ReportBody,
 } from '../../../../core/approval/index.js'
 import { maxOf } from '../../../../base/lists.js'
-import { silenceMsOf } from '../../../../domain/rollouts/index.js'
+import { detailsOf, silenceMsOf } from '../../../../domain/rollouts/index.js'
 import {
   readModeKeptMs,
   readModesMax,
@@ -75,12 +73,14 @@ export class KnownReaders {
     if (Math.abs(now - this.#sweptAtMs) > sweepEveryMs) this.list(now)
     const { person: signer, relays, everyMs } = report
     const keyId = relays === undefined ? report.keyId : undefined
-    for (const { unit, person: named = signer, reads, labels, presence, problem } of report.units) {
+    for (const one of report.units) {
+      const { unit, person: named = signer, reads, presence, problem } = one
       if (presence === 'unreporting' || problem?.kind === 'silent') continue
       // A relay reports the units that have shown it no token under its own name.
       const person = relays !== undefined && named === signer ? null : named
-      const text = readModeTextIn(labels)
-      const [service, key] = [`${signer} ${named}`, `${keyId ?? ''} ${reads.join(' ')} ${text}`]
+      const mode = detailsOf(one).readMode
+      const service = `${signer} ${named}`
+      const key = JSON.stringify([keyId, reads, mode])
       const known = this.#services.get(service)?.get(key)
       const lastsMs = keyId === undefined ? relayedMs : silenceMsOf(everyMs)
       const untilMs = presence === 'left' ? now : now + lastsMs
@@ -91,7 +91,7 @@ export class KnownReaders {
           signer,
           keyId,
           reads,
-          mode: parseReadMode(text),
+          mode,
           untilMs,
           units: new Map([[unit, untilMs]]),
           serial: ++this.#serial,

@@ -3,12 +3,7 @@
  * the risk report, and into the warnings of every view: a report may be late or missing, and knows only its own moment.
  */
 import type { Logger } from 'pino'
-import {
-  isWithin,
-  parseReadMode,
-  type Hex16,
-  type ReportBody,
-} from '../../../../core/approval/index.js'
+import { isWithin, type Hex16, type ReportBody } from '../../../../core/approval/index.js'
 import { paced } from '../../../../base/pacing.js'
 import { prefixesIn } from '../../../../base/prefixes.js'
 import type { TimeSlices } from '../../../../base/time-slices.js'
@@ -175,10 +170,10 @@ export class ServiceReview implements ServiceReviewPort {
 
 const hashOf = (parts: readonly unknown[]): string => sha256Hex(Buffer.from(JSON.stringify(parts)))
 
-const readerOf = ({ readMode, ...range }: WatchMode): KnownReader => ({
+const readerOf = ({ mode, ...range }: WatchMode): KnownReader => ({
   person: null,
   reads: prefixesIn(range),
-  mode: parseReadMode(readMode),
+  mode,
 })
 
 /** Only what approved services say can raise a tier. A person or an AI agent alone gets no say in others' changes. */

@@ -112,7 +112,7 @@ async function startExec(place: Place): Promise<Replica> {
   const ignore = (): void => undefined
   const source = await openUnit(readingOf(place), {
     listener: { stale: ignore, fresh: ignore, problem: ignore },
-    supervised: { isJob: place.isOnce, takesTurns: false, restarts: true, labels: [] },
+    supervised: { isJob: place.isOnce, takesTurns: false, restarts: true, isOnlySignalled: false },
   })
   const { unit } = source
   let settings: Delivered['settings'] = null
