@@ -5,21 +5,22 @@ import type { Turn } from '../../../src/domain/rollouts/index.js'
 import { SimLog } from '../../faults/simulation/units/sim-log.js'
 import { good, testUnit } from './test-unit.js'
 
-const order: Turn = { state: 'go', askAgainMs: 0, compared: 'new', triesEarlier: true }
+const compared = 'ab'.repeat(16)
+const order: Turn = { state: 'go', askAgainMs: 0, compared, triesEarlier: true }
 const rollbackMs = 100_000
 
 /** It has gone from the value `earlier` to `new`, and its node orders an attempt whenever it is asked. */
 async function replica(earlier = 'good') {
   const log = new SimLog()
-  for (const [index, changeId] of [
-    [2, earlier],
-    [3, 'new'],
+  for (const [index, changeId, value] of [
+    [2, earlier, earlier],
+    [3, compared, 'new'],
   ] as const)
     log.activate({
       changeId,
       index,
       kind: 'change',
-      writes: new Map([['/a', changeId]]),
+      writes: new Map([['/a', value]]),
       deliveredAt: () => index,
     })
   const node = { answer: order as Turn | undefined, untilMs: 0 }
@@ -62,7 +63,7 @@ await t.test('the earlier values are neither stored nor reported as a recovery',
   const shop = await replica()
   await shop.failFor()
   t.same(shop.used, ['good'])
-  t.same(shop.attempt(), { kind: 'earlier', changeId: 'new', health: 'healthy' })
+  t.same(shop.attempt(), { kind: 'earlier', changeId: compared, health: 'healthy' })
   t.same([shop.valueAt('/a'), shop.said()], ['new', [3, 'failing', 3]])
 })
 

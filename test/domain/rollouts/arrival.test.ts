@@ -66,12 +66,13 @@ await t.test('only the library is promised a change within seconds', async (t) =
   t.match(said([library]), '1 replica within seconds')
   t.match(said([]), 'not known')
   for (const fields of [
-    { labels: [] },
     { isOnlyWritten: true },
     { presence: 'unreporting' },
     { problem: { kind: 'silent', revision: 5, since: 0 } },
   ] as const)
     t.match(said([{ ...library, ...fields }]), /^For 1 replica the time is not known/)
+  const { readMode: _readMode, ...ownProgram } = library
+  t.match(said([ownProgram]), /^For 1 replica the time is not known/)
 })
 
 await t.test('the number of rounds is that of the real queue', async (t) => {

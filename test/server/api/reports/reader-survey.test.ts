@@ -104,11 +104,8 @@ await t.test('units that take a change in turns are not stuck, and the one that 
 
 await t.test('units behind stopped turns are named at once, in a note', async (t) => {
   const { state, after } = setup()
-  const labels = ['restart-due', 'stopped'].map((name) => ({
-    name: `countersign/${name}`,
-    value: 'yes',
-  }))
-  state.units = ['a', 'b'].map((name) => unit(name, { revision: 1, labels }))
+  const turn = { state: 'waiting', revision: 2, isStopped: true } as const
+  state.units = ['a', 'b'].map((name) => unit(name, { revision: 1, isRestartDue: true, turn }))
   t.match(after(0), [{ kind: 'stopped', revision: 1, units: 2, isFault: false }])
   t.match(describeReaders(after(behindMsMax)).suspicion, [{ text: 'have harmed another replica' }])
 })
@@ -116,9 +113,8 @@ await t.test('units behind stopped turns are named at once, in a note', async (t
 await t.test('a unit that restarts late on purpose fails no check', async (t) => {
   const { state, after } = setup()
   state.units = [
-    ...['restart-due', 'on-change'].map((name) =>
-      unit(name, { revision: 1, labels: [{ name: `countersign/${name}`, value: 'yes' }] }),
-    ),
+    unit('due', { revision: 1, isRestartDue: true }),
+    unit('signalled', { revision: 1, isOnlySignalled: true }),
     unit('older', { revision: 1 }),
   ]
   after(0)
