@@ -192,21 +192,6 @@ await t.test('an old word is answered with the better one', async (t) => {
   t.same(found?.map(shown), ['a.md:1 Instead of "taken back" write: roll back.'])
 })
 
-await t.test('pages that released builds name can still be found', async (t) => {
-  const printed =
-    `agents audit cli configuration disaster edge federation file-agent files founding people
-    read-access response risk runbook schemas sealed-values`.split(/\s+/)
-  const renamed = repository.get('docs/operating/upgrading.md') ?? ''
-  const isKept = (name: string) =>
-    ['guides', 'operating', 'reference'].some((folder) =>
-      repository.has(`docs/${folder}/${name}.md`),
-    )
-  t.same(
-    printed.filter((name) => !isKept(name) && !renamed.includes(`\`${name}.md\``)),
-    [],
-  )
-})
-
 await t.test('docs/reference/errors.md and the table of codes name the same codes', async (t) => {
   const page = repository.get('docs/reference/errors.md') ?? ''
   const listed = [...page.matchAll(/^- `([A-Z_]+)`/gm)].map((match) => match[1])

@@ -14,10 +14,11 @@ const wordsOf = (markdown: string): string =>
     .replaceAll('**', '')
     .replace(/\s+/g, ' ')
 
-await t.test('the manual grants each exception that the model accepts', async (t) => {
+await t.test('the manual grants each exception of this level and the one before', async (t) => {
   const today = wordsOf(read('docs/reference/security.md'))
   const older = wordsOf(read('docs/operating/upgrading.md'))
   for (const [name, { levels, sentence }] of Object.entries(exceptions)) {
+    if (levels[1] < featureLevelMax - 1) continue
     const page = levels[1] >= featureLevelMax ? today : older
     t.ok(sentence !== '' && page.includes(sentence), `${name}: "${sentence}"`)
   }

@@ -14,7 +14,7 @@ const since = (level: number, sentence: string): Exception => ({
   sentence,
 })
 const always = (sentence: string): Exception => since(1, sentence)
-/** These are granted in docs/operating/upgrading.md. */
+/** docs/operating/upgrading.md grants those of the last release's level. The others describe only how old logs replay. */
 const below = (level: number, sentence: string): Exception => ({ levels: [1, level - 1], sentence })
 
 const noFreezeStops =
