@@ -107,14 +107,14 @@ await t.test('every command has help, and options work before and after its name
 })
 
 await t.test(
-  'every code has the exit code of the table, and docs/reference/cli.md lists each of those',
+  'every code has the exit code of the table, and docs/reference/errors.md lists each of those',
   async (t) => {
-    const docs = readRepositoryFile('docs/reference/cli.md')
+    const docs = readRepositoryFile('docs/reference/errors.md')
     for (const code of errorCodes) {
       const exit = toExitCode(new CountersignError(code, 'x'))
       t.equal(exit, errorTable[code].exit, code)
       t.not(exit, 0)
-      t.match(docs, new RegExp(`^\\| ${exit} +\\|`, 'm'), `exit code ${exit}`)
+      t.match(docs, new RegExp(`^### ${exit}: `, 'm'), `exit code ${exit}`)
     }
   },
 )

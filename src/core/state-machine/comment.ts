@@ -1,5 +1,5 @@
 /**
- * Applies a comment (docs/reference/approval-model.md#comments). Comments have their own table, sequence numbers and limits, and leave
+ * Applies a comment. Comments have their own table, sequence numbers and limits, and leave
  * `updatedIndex` alone, so nothing that counts approvals or objections can see them.
  */
 import { limits } from '../approval/limits.js'
