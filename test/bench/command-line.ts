@@ -8,7 +8,7 @@ const options = {
   entries: { type: 'string' },
   load: { type: 'boolean' },
   peer: { type: 'string' },
-  releases: { type: 'boolean' },
+  commands: { type: 'boolean' },
   private: { type: 'boolean' },
   'round-trip-ms': { type: 'string' },
   floor: { type: 'boolean' },

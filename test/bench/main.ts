@@ -10,7 +10,7 @@ type Benchmark = (flags: BenchFlags) => Promise<number>
 async function chosen(flags: BenchFlags): Promise<Benchmark> {
   if (flags.load) return (await import('./load-report.js')).runLoad
   if (flags.peer !== undefined) return (await import('./peer/report.js')).runComparison
-  if (flags.releases || flags.private) return (await import('./releases/report.js')).runReleases
+  if (flags.commands || flags.private) return (await import('./commands/report.js')).runCommands
   if (flags.floor) return (await import('./layers/report.js')).runLayers
   if (flags.curve) return (await import('./curve/report.js')).runCurve
   if (flags.audit) return (await import('./audit/report.js')).runAudit

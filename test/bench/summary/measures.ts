@@ -1,5 +1,5 @@
 /**
- * The rows of the main table in docs/internals/performance.md. Each figure has a reference from the same run, because absolute
+ * The rows of the main table (docs/internals/performance.md). Each figure has a reference from the same run, because absolute
  * times differ by a factor of two between similar machines.
  */
 import { markdownTable } from '../markdown-table.js'
@@ -127,7 +127,7 @@ export function toRows(measurements: Measurements, ofVault: VaultFigures = {}): 
   })
 }
 
-/** Returns the lines of the Markdown table in docs/internals/performance.md. */
+/** Returns the lines of a Markdown table, from which docs/internals/performance.md takes its rows. */
 export function tableOf(rows: readonly Row[]): readonly string[] {
   const head = ['measure', 'Countersign', 'reference', 'ratio']
   if (rows.some(({ vault }) => vault !== null)) head.push('Vault', 'ratio to Vault')

@@ -1,4 +1,4 @@
-/** What people and services wait for. Each task uses only commands that every compared release has. */
+/** What people and services wait for. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'

@@ -1,4 +1,4 @@
-/** One build in the comparison of releases: an example cluster that it has made and runs, and its command line. */
+/** One build in the benchmark of commands: an example cluster that it has made and runs, and its command line. */
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'

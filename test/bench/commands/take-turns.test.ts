@@ -1,5 +1,5 @@
 // @integration
-/** The order in which the comparison of releases runs its steps. */
+/** The order in which the benchmark of commands runs its steps. */
 import t from 'tap'
 import { takeTurns } from './take-turns.js'
 

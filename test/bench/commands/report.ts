@@ -1,11 +1,11 @@
 /**
- * `npm run bench -- --releases`: measures this build beside earlier releases in one run, and prints the ratios.
- * With `--private`, it measures a private cluster of this build beside an open one.
+ * `npm run bench -- --commands`: measures the commands that people and services run. With `--dir`, it measures another
+ * built checkout in the same run, and prints the ratios. `--private` so compares a private cluster with an open one.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { loadavg, tmpdir } from 'node:os'
 import path from 'node:path'
-import { olderBuild, programOf } from '../../../cluster/testing/chaos/builds.js'
+import { programOf } from '../../../cluster/testing/chaos/builds.js'
 import { programPath } from '../../../cluster/testing/harness/program.js'
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, median } from '../cost.js'
@@ -14,17 +14,14 @@ import { Contender, type Cost, type Setup } from './contender.js'
 import { takeTurns } from './take-turns.js'
 import { tasksOf, warmUp, type Task } from './tasks.js'
 
-/** These are commits, because release 0.3 reports another version. */
-const releases = { '0.3': 'c120373e', '0.5': '08a2e222' }
-
-/** The costs of a step: those of this build first, then those of the other builds. */
+/** The costs of a step: those of this build first, then those of the other build, if any. */
 interface Row {
   readonly what: string
   readonly costs: readonly Cost[]
 }
 
 /** Resolves to the exit status: 2 for a usage error, else 0. */
-export async function runReleases(flags: BenchFlags): Promise<number> {
+export async function runCommands(flags: BenchFlags): Promise<number> {
   const rounds = Number(flags.rounds ?? (flags.quick === true ? 1 : 3))
   const only = (flags.only ?? (flags.private ? 'change,exec,agent' : undefined))?.split(',')
   const roundTripMs = Number(flags['round-trip-ms'] ?? 0)
@@ -32,53 +29,34 @@ export async function runReleases(flags: BenchFlags): Promise<number> {
   if (!Number.isSafeInteger(rounds) || rounds < 1 || !(roundTripMs >= 0) || tasks.length === 0) {
     const names = tasksOf(1).map(({ name }) => name)
     console.error(
-      `Usage: npm run bench -- --releases [--rounds N] [--only ${names.join(',')}] [--round-trip-ms N] [--dir CHECKOUT] [--quick] [--json]`,
+      `Usage: npm run bench -- --commands [--rounds N] [--only ${names.join(',')}] [--round-trip-ms N] [--dir CHECKOUT] [--quick] [--json]`,
     )
     return 2
   }
   const own = { program: programPath, roundTripMs }
-  const others = flags.private
-    ? new Map([['an open cluster', programPath]])
-    : await otherPrograms(flags.dir)
-  const setups: readonly Setup[] = flags.private
-    ? [
-        { ...own, access: 'private' },
-        { ...own, access: 'open' },
-      ]
-    : [own, ...[...others.values()].map((program) => ({ ...own, program }))]
-  const rows = await measure(setups, tasks)
+  const setups = new Map<string, Setup>([['this build', own]])
+  if (flags.private) {
+    setups.set('this build', { ...own, access: 'private' })
+    setups.set('an open cluster', { ...own, access: 'open' })
+  } else if (flags.dir !== undefined) {
+    setups.set(flags.dir, { ...own, program: programOf(path.join(flags.dir, 'dist')) })
+  }
+  const builds = [...setups.keys()]
+  const rows = await measure([...setups.values()], tasks)
   progress('')
   const [load = 0] = loadavg()
   if (flags.json === true) {
-    const builds = ['this build', ...others.keys()]
     console.log(JSON.stringify({ cores, node: process.version, load, builds, rows }))
     return 0
   }
   console.log(`${cores} cores, load ${load.toFixed(1)}, Node ${process.version}; three nodes each`)
-  console.log(`In brackets: this build divided by ${[...others.keys()].join(', and by ')}.\n`)
-  console.log(tableOf(rows).join('\n'))
+  if (builds.length > 1) console.log(`In brackets: ${builds.join(' divided by ')}.`)
+  console.log(['', ...tableOf(rows)].join('\n'))
   return 0
 }
 
-/** Returns the program of each release by its name, and that of another built checkout if one is given. */
-async function otherPrograms(checkout: string | undefined): Promise<ReadonlyMap<string, string>> {
-  const programs = new Map<string, string>()
-  for (const [name, commit] of Object.entries(releases)) {
-    progress(`building release ${name}`)
-    const build = await olderBuild(commit)
-    if (build === undefined) {
-      throw new Error(
-        `Git has no commit ${commit}. Use a clone with its history (git fetch --unshallow).`,
-      )
-    }
-    programs.set(name, programOf(build))
-  }
-  if (checkout !== undefined) programs.set(checkout, programOf(path.join(checkout, 'dist')))
-  return programs
-}
-
 async function measure(setups: readonly Setup[], tasks: readonly Task[]): Promise<Row[]> {
-  const folder = await mkdtemp(path.join(tmpdir(), 'countersign-releases-'))
+  const folder = await mkdtemp(path.join(tmpdir(), 'countersign-commands-'))
   const builds: Contender[] = []
   const samples = new Map<string, Cost[][]>()
   try {
@@ -115,10 +93,10 @@ function typicalOf(costs: readonly Cost[]): Cost {
 
 function tableOf(rows: readonly Row[]): readonly string[] {
   const cell = ({ costs }: Row, field: keyof Cost): string => {
-    const [own = Number.NaN, ...others] = costs.map((cost) => cost[field])
+    const [own = Number.NaN, other] = costs.map((cost) => cost[field])
     if (Number.isNaN(own)) return ''
-    const ratios = others.map((other) => (own / other).toFixed(2))
-    return `${Math.round(own).toLocaleString('en')} ms (${ratios.join(', ')})`
+    const time = `${Math.round(own).toLocaleString('en')} ms`
+    return other === undefined ? time : `${time} (${(own / other).toFixed(2)})`
   }
   return markdownTable(
     ['step', 'wall time', 'processor time of the command', 'processor time of the nodes'],
