@@ -9,7 +9,8 @@
  *   npm test -- --shard 2/4    every fourth of the files, from the second on
  *   npm test -- --times        also lists what each file took
  *
- * docs/decisions/021-test-runner.md says why this is not tap's own runner.
+ * Many files share one process: a small one then costs 0.1 s of CPU, and about 7 s under tap's own runner. So an
+ * uncaught error fails the file that runs at that moment, which need not have caused it. `npx tap FILE` names the test.
  */
 import { readdirSync } from 'node:fs'
 import path from 'node:path'

@@ -1,7 +1,8 @@
 /**
- * Retiring or renaming a service writes people, settings and rules, which one change cannot mix
- * (docs/decisions/087-changes-in-parts.md). So it comes in parts, and people decide on them together. The ids say which
- * parts belong together, because the readers of earlier releases refuse unknown fields.
+ * Retiring or renaming a service writes people, settings and rules, which one change cannot mix: a change of rules
+ * is in the receipts of later changes, which everybody may read, and a change has one set of readers. So it comes in
+ * parts, and people decide on them together. The ids say which parts belong together, because the readers of
+ * earlier releases refuse unknown fields.
  */
 import { sha256OfText } from '../signing/hash.js'
 import type { Hex16 } from './types.js'

@@ -133,7 +133,7 @@ const utf8BytesMax = 3
 let scratch = new Uint8Array(64 * 1024)
 
 /**
- * Returns a record's hash in hex (docs/decisions/004-state-digest.md): SHA-256 over the key's length and the value's
+ * Returns a record's hash in hex: SHA-256 over the key's length and the value's
  * length (four bytes each, big-endian), the key and the value.
  */
 export function recordHashHex(key: string, value: Uint8Array): string {

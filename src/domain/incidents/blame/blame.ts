@@ -3,6 +3,8 @@
  * began, the alerted service depends on a service that it touches, the symptom originates in such a service, and units
  * with the change do worse than the others. A veto outweighs any votes. Votes and vetoes follow Gandalf (Li et al.,
  * NSDI 2020); proximity in time and in the call graph follows ChangeRCA (Yu et al., FSE 2024).
+ *
+ * The weights are fixed, because a cluster has too few incidents to learn from, and the votes are also the explanation.
  */
 import { groupedBy } from '../../../base/grouped-by.js'
 import { maxOf, minOf, pushAll } from '../../../base/lists.js'

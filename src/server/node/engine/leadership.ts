@@ -152,6 +152,10 @@ export class LeaderHint {
     return link?.hello?.clientAddress ?? this.#addresses.get(leader) ?? null
   }
 
+  /**
+   * A follower names the leader and does not forward. Forwarding would add a second deadline and retry loop, one more
+   * way to lose an answer, and would hide the callers from the leader's rate limits.
+   */
   notLeader(): CountersignError {
     return this.#refusal('NOT_LEADER', 'is not the leader')
   }

@@ -3,6 +3,9 @@
  * replaces an older one. An interrupted fetch is resumed. A failure is not reported to Raft, because the leader offers
  * the snapshot again.
  *
+ * In the Raft paper the leader pushes a snapshot. Here the receiver pulls it, because the repair of a damaged log has
+ * no leader, the receiver's disk sets the pace, and only the receiver knows where to resume.
+ *
  * A peer whose snapshot is refused is avoided for a while. Any other peer may have one that is as recent, and every
  * snapshot holds only committed state.
  */
