@@ -1,3 +1,4 @@
+/** The typed gRPC client: calls and their retries, watches, verified reads, signed messages and sealed values. */
 export { connect, outcomeOfRejection, type SubmitOutcome } from './client.js'
 export {
   currentCa,

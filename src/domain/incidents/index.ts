@@ -1,3 +1,4 @@
+/** Detects bad metrics and unhealthy nodes, and finds the change that probably caused an incident. */
 export { medianOf, type Direction, type Sample } from './statistics.js'
 
 export { explain, type Verdict } from './detection/verdict.js'

@@ -1,3 +1,4 @@
+/** Risk reports, with a folder for each family of findings. */
 export {
   configurationOf,
   hasOnlySecrets,

@@ -1,3 +1,4 @@
+/** Starts a node from its storage, engine and ports, and stops it in order. */
 import type { Logger } from 'pino'
 import { loadNodeConfig } from '../node/config/index.js'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'

@@ -1,3 +1,4 @@
+/** LevelDB stores, snapshots, the audit log's files, and their repair. */
 export type { LogBatch, LogStore, RecoveredLog, VerifiableLog, WrittenLog } from './log-store.js'
 export type {
   RecordChange,

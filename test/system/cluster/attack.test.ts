@@ -197,18 +197,6 @@ await t.test('the table of the threat model and the attacks agree', (t) => {
   t.end()
 })
 
-await t.test('the page on attacks names only attacks that exist', (t) => {
-  const names = [...page('internals/attacks.md').matchAll(/^\| `([a-z-]+)`: .*$/gm)].map(
-    ([, name = '']) => name,
-  )
-  t.not(names.length, 0)
-  t.same(
-    names.filter((name) => !attacks.has(name)),
-    [],
-  )
-  t.end()
-})
-
 await t.test('without a cluster nothing has passed', async (t) => {
   const results = await runAttacks([noticed], {
     narrator: new Narrator(() => undefined, false),

@@ -1,5 +1,10 @@
 /**
- * `node dist/cluster/testing/chaos/linearizability/main.js FILE [--picture FOLDER]` checks a history of JSON lines.
+ * `node dist/cluster/testing/chaos/linearizability/main.js FILE [--picture FOLDER]` checks a history of JSON lines:
+ *
+ *     {"client":"a","start":1.5,"end":2.5,"op":"put","key":"/prod/x","value":1,"status":"ok"}
+ *
+ * `op` is `put`, `get`, `delete` or `cas` (with `old`). `status` is `ok`, `fail` (certainly no effect) or `info` (unknown).
+ * A key that begins with `change:` is checked against the states of a change, and any other as a register.
  *
  * Exit codes: 0 linearizable; 1 not linearizable; 2 unknown (the search gave up); 3 bad input.
  */
