@@ -17,7 +17,7 @@ import type { Json, Signer } from '../../../src/core/signing/index.js'
 import { readKeyFile } from '../../../src/core/signing/key-file.js'
 import { launch, type RunningCluster } from '../../../src/tasks/provisioning/launcher/index.js'
 import { AddressPool } from './address-pool.js'
-import { runProgram } from './program.js'
+import { programPath, runProgram } from './program.js'
 import { lowerLevel } from './older-cluster.js'
 
 /** The output of a command with `--json`. */
@@ -37,6 +37,8 @@ export interface ProcessClusterOptions {
   readonly typed?: (command: string) => void
   /** Default: 3. */
   readonly nodes?: number
+  /** The `src/cli/main.js` of another build, which creates the cluster and runs its nodes. */
+  readonly program?: string
   /** Returns the options for `init` that replace `--example`. It may write files into `folder`. */
   readonly initOptions?: (folder: string) => Promise<readonly string[]>
   /** Founds the cluster as an earlier release would have. Default: the newest level. */
@@ -93,16 +95,23 @@ export class ProcessCluster {
   static async open(options: ProcessClusterOptions = {}): Promise<ProcessCluster> {
     const folder = await mkdtemp(path.join(os.tmpdir(), 'countersign-stage-'))
     const directory = path.join(folder, 'cluster')
-    const { nodes = 3, environment = {} } = options
+    const { nodes = 3, environment = {}, program = programPath } = options
     const initOptions = (await options.initOptions?.(folder)) ?? ['--example']
     const places = await new AddressPool().nodeOptions(nodes)
-    const made = await runProgram(['init', ...initOptions, '--dir', directory, ...places])
+    const made = await runProgram(['init', ...initOptions, '--dir', directory, ...places], {
+      program,
+    })
     if (made.code !== 0) throw new Error(`countersign init failed:\n${made.stderr}${made.stdout}`)
     if (options.featureLevel !== undefined) await lowerLevel(directory, options.featureLevel)
     await options.prepare?.(directory)
     const reader =
       options.readAs === undefined ? undefined : await signerIn(directory, options.readAs)
-    return new ProcessCluster(directory, await launch({ directory, environment }), options, reader)
+    return new ProcessCluster(
+      directory,
+      await launch({ directory, environment, program }),
+      options,
+      reader,
+    )
   }
 
   async close(): Promise<void> {

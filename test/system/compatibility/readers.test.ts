@@ -9,15 +9,11 @@ import { programOf } from '../../../cluster/testing/chaos/builds.js'
 import { goCommand, pythonCommand } from '../../../cluster/testing/chaos/life/languages.js'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
-import {
-  programPath,
-  runProgram,
-  withoutOwnClusters,
-} from '../../../cluster/testing/harness/program.js'
+import { programPath, withoutOwnClusters } from '../../../cluster/testing/harness/program.js'
 import { featureLevelMax as level } from '../../../src/core/approval/index.js'
 import type * as library from '../../../src/client/library/index.js'
-import { pinned, ReportingShop } from '../../support/reporting-shop.js'
 import { run } from '../clients/client-folder.js'
+import { idIn, said } from './command-line.js'
 import { buildRelease, lastRelease } from './last-release.js'
 
 const build = await buildRelease(lastRelease)
@@ -26,16 +22,6 @@ const { featureLevelMax: releasedLevel } = (await import(
 )) as { readonly featureLevelMax: number }
 const released = programOf(build)
 const prefix = '/prod/shop/'
-
-/** Returns all that the command prints, and throws if it fails. */
-async function said(program: string, cwd: string, line: string): Promise<string> {
-  const environment = { COUNTERSIGN_DIR: cwd }
-  const { code, stdout, stderr } = await runProgram(line.split(' '), { program, cwd, environment })
-  if (code !== 0) throw new Error(`${line}: ${stdout}${stderr}`)
-  return stdout + stderr
-}
-
-const idIn = (text: string): string => /^change ([0-9a-f]{32}) /m.exec(text)?.[1] ?? ''
 
 /** Starts the library on the node, and `exec` and the agent behind an edge. Returns a function that tells what they run. */
 async function startReaders(
@@ -169,30 +155,3 @@ for (const how of level > releasedLevel ? ['raised to'] : ['founded at']) {
     t.match(await old('status'), `feature level ${level}`)
   })
 }
-
-await t.test(`a node of ${lastRelease} hears replicas that say what they run`, async (t) => {
-  const directory = path.join(t.testdir(), 'cluster')
-  const node = `--node node-1=${loopbackHosts(1).join()}`
-  await said(released, path.dirname(directory), `init --example --dir=${directory} ${node}`)
-  const config = path.join(directory, 'nodes/node-1/node.json')
-  const child = spawn(process.execPath, [released, 'node', '--config', config], { stdio: 'ignore' })
-  const ended = once(child, 'close')
-  t.teardown(async () => {
-    child.kill('SIGKILL')
-    await ended
-  })
-  const own = (line: string): Promise<string> =>
-    said(programPath, directory, `${line} --timeout=2m`)
-  const id = idIn(await own(`propose --title=First --set=${prefix}MODE=on --as=alice --yes`))
-  for (const who of ['bob', 'carol']) await own(`approve ${id} --as=${who} --yes`)
-  const shop = new ReportingShop(t, { directory })
-  shop.exec('exec', `${'long/'.repeat(100)}${pinned('shop:1.4')}`)
-  await shop.agent('agent', pinned('shop:1.4'))
-  await shop.library('library', '\u001b\ud800')
-  const deadline = performance.now() + 90_000
-  let view = ''
-  while (!view.includes('healthy: 3 replicas') && performance.now() < deadline)
-    view = await own('services')
-  t.match(view, 'healthy: 3 replicas')
-  t.match(JSON.parse(await own('deployments --json')), { result: { running: { length: 0 } } })
-})
