@@ -23,7 +23,7 @@ const { LogCommand } = countersign.v1
 
 export const logFormat = 1
 
-/** A build that lacks `featureLevel` halts at the entry. Builds up to level 10 halt because they do not know the field. */
+/** A build that lacks `featureLevel` halts at the entry. */
 export function encodeCommand(command: Command, featureLevel?: number): Uint8Array {
   const head = { format: logFormat, ...(featureLevel !== undefined && { featureLevel }) }
   switch (command.kind) {

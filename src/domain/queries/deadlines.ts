@@ -7,7 +7,6 @@ import {
   nextOpening,
   windowEnd,
   votersOf,
-  hasFeature,
   predates,
   type Ms,
   type RulePromotion,
@@ -69,12 +68,8 @@ export function timedPendingOf(context: ReadContext): TimedPending {
   })
   const replacements = replacementsDue(context.state)
   const waits = [reviews, rollingOut, selects, replacements].some(({ length }) => length > 0)
-  // From feature level 15 a freeze also stops rollbacks, which may be asked for while no change waits.
-  const mayBeFrozen =
-    changeIndex.open.size + rollingOut.length > 0 || hasFeature(governance, 'authorities')
-  const freezes = (mayBeFrozen ? [...governance.freezes.values()] : []).filter(
-    ({ until }) => until > logTime,
-  )
+  // A freeze also stops rollbacks, which may be asked for while no change waits.
+  const freezes = [...governance.freezes.values()].filter(({ until }) => until > logTime)
   const routine = turningPointsOfRoutine(context)
   const pending =
     startsWait || changeIndex.open.size > 0 || waits || freezes.length + routine.length > 0

@@ -1,5 +1,4 @@
 /** The state machine as nodes and tools use it: `apply`, and every query of its state. */
-import { hasFeature } from '../../core/approval/index.js'
 import type {
   Genesis,
   RecoverBody,
@@ -80,9 +79,7 @@ class QueriedMachine extends StateMachine {
 
   /** Returns the id of the change if the command proposes its first revision, and its short id must be new. */
   idOpenedBy(command: Command): Hex16 | undefined {
-    // Programs that count their ids up have to change, so this begins at the level that stops trusting an author's id.
-    if (command.kind !== 'submit' || !hasFeature(this.featureLevel, 'seededRollouts'))
-      return undefined
+    if (command.kind !== 'submit') return undefined
     const read = this.parseCache.take(command, this.featureLevel)
     if (read.kind !== 'ok') return undefined
     const { word, body } = read.parsed.message

@@ -52,15 +52,13 @@ await t.test('a window that opens or closes over an open change needs one', (t) 
   t.end()
 })
 
-await t.test('so does a freeze that begins or ends, but only while a change waits', (t) => {
+await t.test('so does a freeze that begins or ends, also while no change waits', (t) => {
   const harness = new StateMachineHarness()
   const [from, until] = [monday + 2 * hour, monday + 9 * hour]
   const set = { '/sys/freezes/night': { paths: ['/prod/**'], from, until, reason: 'Night' } }
   harness.carry({ by: 'alice', set }, ['bob', 'carol'])
-  t.same(harness.machine.timedPending(), { pending: false, startsWait: false })
-  harness.propose({ by: 'alice' })
-  harness.tick()
   t.same(ticksWithin(harness, day), [from, until])
+  t.same(harness.machine.timedPending(), { pending: false, startsWait: false }, 'until it is over')
   t.end()
 })
 

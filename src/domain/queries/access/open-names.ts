@@ -9,7 +9,7 @@
 import {
   folderOfLayout,
   globCovers,
-  hasFeature,
+  predates,
   pathsNamedBy,
   isLayoutPath,
   isRestrictedBy,
@@ -60,12 +60,11 @@ const latest = Number.MAX_SAFE_INTEGER
 
 type Era = 'whole' | 'by values' | 'by paths'
 
-const eraOf = (level: number): Era =>
-  hasFeature(level, 'sameReaders')
-    ? 'by paths'
-    : hasFeature(level, 'effects')
-      ? 'by values'
-      : 'whole'
+function eraOf(level: number): Era {
+  if (predates(level, 'effects')) return 'whole'
+  if (predates(level, 'sameReaders')) return 'by values'
+  return 'by paths'
+}
 
 /** Many watchers get the same layout at once. The results are kept for one revision, by path and restrictions. */
 const openParts = new WeakMap<object, { revision: number; parts: Map<string, Json> }>()

@@ -6,7 +6,7 @@ import {
   everyMember,
   isPrivacy,
   isRedaction,
-  hasFeature,
+  predates,
   isLayoutPath,
   isOpen,
   isRestrictedBy,
@@ -100,7 +100,7 @@ export function findHiddenInPreview(
 
 /** A file is checked with the values that the author may read, and a scope may hold only a part of it. */
 function findHiddenFile(state: State, caller: Id | null, ops: readonly Op[]): Unreadable | null {
-  if (!hasFeature(state.governance, 'fileSchemas')) return null
+  if (predates(state.governance, 'fileSchemas')) return null
   const restrictions = restrictionsAgainst(state.governance, caller).map((one) => ({
     ...one,
     except: [],

@@ -1,6 +1,6 @@
 /** Says which readers a proposal would keep from verifying their values, at any feature level. */
 import {
-  hasFeature,
+  predates,
   isOpen,
   isSystemPath,
   isWithin,
@@ -45,7 +45,7 @@ export function findStoppedReaders(
   const paths = body.ops.map(({ path }) => path)
   if (governance.readers.size === 0 || paths.every(isSystemPath)) return null
   const readership = readershipOf(context.state)
-  const named = hasFeature(governance, 'effects') ? pathsShownBy(body, partsOf) : paths
+  const named = predates(governance, 'effects') ? paths : pathsShownBy(body, partsOf)
   const [own, shown] = [onePerReaders(readership, paths), onePerReaders(readership, named)]
   if (own.every((a) => shown.every((b) => areAmong(readership.of(a), readership.of(b)))))
     return null
@@ -62,7 +62,7 @@ const changesNamedMax = 3
 function stoppedBySplits(context: ReadContext, body: ProposeBody): StoppedReaders | null {
   const { state } = context
   // A report would outlast the wait for rewrites, so it leaves out what these will cure.
-  const awaited = (hasFeature(state.governance, 'redactions') ? (body.dependsOn ?? []) : [])
+  const awaited = (predates(state.governance, 'redactions') ? [] : (body.dependsOn ?? []))
     .flatMap((id) => state.changes.get(id) ?? [])
     .filter(isOpen)
   const rewritten = new Set(awaited.flatMap(({ paths }) => paths))

@@ -1,5 +1,5 @@
 /** Reads what the state says about its audit log. */
-import { hasFeature } from '../../../core/approval/bodies/features.js'
+import { predates } from '../../../core/approval/bodies/features.js'
 import { fromHex } from '../../../core/signing/base64.js'
 import type { AuditFacts, NodeLogKeys } from '../../../core/state-machine/audit/certify.js'
 import { computeTreeRoot, decodeFrontier } from '../../../core/state-machine/audit/leaves.js'
@@ -9,7 +9,7 @@ import type { State } from '../../../core/state-machine/state/state.js'
 
 export function auditFacts(state: State, origin: string): AuditFacts {
   const { tree, governance } = state
-  const isExposed = governance.readers.size > 0 && !hasFeature(governance, 'salts')
+  const isExposed = governance.readers.size > 0 && predates(governance, 'salts')
   const certifiedSize = tree.certified?.size ?? 0
   const row = state.checkpoints.get(checkpointRowId(certifiedSize))
   return {

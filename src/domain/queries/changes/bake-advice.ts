@@ -1,5 +1,4 @@
 /** Says what can be done about an earlier change on the same paths, and what each way does to the waiting change. */
-import { hasFeature } from '../../../core/approval/index.js'
 import { atPath } from '../../../core/approval/forms/path-list.js'
 import type { Refusal } from '../../../base/errors.js'
 import { shortId } from '../../../base/short-id.js'
@@ -45,7 +44,7 @@ function mayReplace(
   change: ChangeRow,
   rollout: ChangeRow,
 ): boolean {
-  if (!hasFeature(state.governance, 'replacements') || change.kind !== 'config') return false
+  if (change.kind !== 'config') return false
   const { grant, written = [] } = state.activationOf(rollout) ?? {}
   const { ops } = reader.body(change)
   return (

@@ -1,6 +1,6 @@
 /** What a node needs to compare the reports of units with a change: who has it, and what the nodes have said so far. */
 import {
-  hasFeature,
+  predates,
   isLayoutPath,
   unitReportsTrigger,
   type Delivery,
@@ -192,7 +192,7 @@ function wantedVerdicts(
     if (hasEnded(change)) return []
     const isRecent = state.logTime - (change.closed?.at ?? 0) <= unaskedRecoveryMsMax
     const isWatched =
-      reports !== undefined || (isRecent && hasFeature(state.governance, 'unitReports'))
+      reports !== undefined || (isRecent && !predates(state.governance, 'unitReports'))
     return isWatched && change.recovery === undefined ? ['recovered'] : []
   }
   if (!isRollingOut(change) || reports === undefined) return []

@@ -3,8 +3,8 @@ import {
   everyMember,
   asDocument,
   featureLevelPath,
+  predates,
   fileGlobsOf,
-  hasFeature,
   type ProposeBody,
 } from '../../../core/approval/index.js'
 import { overlapsSome, restrictionsAgainst } from '../../../core/approval/read-rights.js'
@@ -37,7 +37,8 @@ export function warnOfSchemas(state: State, { ops, person }: ProposeBody): reado
 }
 
 function warnOfRaise(state: State, level: number): readonly string[] {
-  if (hasFeature(state.governance, 'fileSchemas') || !hasFeature(level, 'fileSchemas')) return []
+  const bringsFiles = predates(state.governance, 'fileSchemas') && !predates(level, 'fileSchemas')
+  if (!bringsFiles) return []
   const names = [...state.governance.schemas]
     .filter(
       ([name, document]) =>

@@ -14,7 +14,6 @@ import { widenedBy } from '../../../core/state-machine/readers/widenings.js'
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
 import { inOwnSlice } from '../../../core/state-machine/state/large-change.js'
 import type { State } from '../../../core/state-machine/state/state.js'
-import { hasFeature } from '../../../core/approval/index.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import {
   findUnfinishedBefore,
@@ -99,7 +98,7 @@ export function warnOfChoice(
 
 function warnOfBlockedRollbacks(context: ReadContext, change: ChangeRow): readonly string[] {
   const { state, reader } = context
-  if (change.kind === 'emergency' || !hasFeature(state.governance, 'dependents')) return []
+  if (change.kind === 'emergency') return []
   const body = reader.body(change)
   const followed = new Set(findFollowed(state, body).map(({ changeId }) => changeId))
   const blocked = findDependencies(state, body).filter((id) => {
@@ -139,7 +138,7 @@ function warnOfLapses(
   isStaged: boolean,
 ): readonly string[] {
   const { underReview } = state.changeIndex
-  if (underReview.size === 0 || !hasFeature(state.governance, 'lapseByPath')) return []
+  if (underReview.size === 0) return []
   const own = new Set(paths)
   return [...underReview].sort(compareCodeUnits).flatMap((changeId) => {
     const activation = state.activationOf(state.changes.get(changeId))

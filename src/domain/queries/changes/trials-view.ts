@@ -1,6 +1,6 @@
 /** What readers learn about the trials of a change (docs/guides/trials.md). */
 import {
-  hasFeature,
+  predates,
   isOpen,
   reachOf,
   serviceScopeOf,
@@ -75,7 +75,7 @@ export function trialSummaries(context: ReadContext, change: ChangeRow): readonl
 
 export function servicesReachedBy(context: ReadContext, change: ChangeRow): readonly Id[] {
   const { state, reader } = context
-  if (!hasFeature(state.governance, 'trials')) return []
+  if (predates(state.governance, 'trials')) return []
   const scoped = [...state.governance.people()].filter((one) => serviceScopeOf(one) !== undefined)
   if (scoped.length === 0) return []
   const body = reader.body(change)

@@ -1,6 +1,5 @@
 /** Derives an incident from the change's records. Nothing is stored twice, and every node gives the same answer. */
 import {
-  hasFeature,
   type Hex16,
   type Id,
   type Ms,
@@ -116,7 +115,7 @@ function summaryOf(
     ...(endedAt !== undefined && { endedAt }),
     ...(incidentState === 'rolled-back' &&
       endedAt !== undefined &&
-      restorationOf(state, endedAt - (firstBadAt ?? detectedAt))),
+      restorationOf(endedAt - (firstBadAt ?? detectedAt))),
     ...(incidentState === 'rolled-back' && recoveryOf(change, activation, { firstBadAt, endedAt })),
     ...agreedEnding(context, change),
   }
@@ -145,11 +144,10 @@ function timeOf(
 
 /**
  * Zero is no measurement: a rollback by one person is also the first sign of its incident, and log time stands still
- * between Ticks. Earlier feature levels give it all the same.
+ * between Ticks.
  */
-function restorationOf({ governance }: State, ms: Ms): Pick<IncidentSummary, 'timeToRestoreMs'> {
-  if (ms <= 0 && hasFeature(governance, 'unitReports')) return {}
-  return { timeToRestoreMs: Math.max(0, ms) }
+function restorationOf(ms: Ms): Pick<IncidentSummary, 'timeToRestoreMs'> {
+  return ms > 0 ? { timeToRestoreMs: ms } : {}
 }
 
 function recoveryOf(

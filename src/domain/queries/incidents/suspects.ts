@@ -1,7 +1,6 @@
 /** Recently activated changes that are still active: the suspects when a signal goes bad. */
 import {
   clockPath,
-  hasFeature,
   type Hex16,
   type Hex32,
   type Id,
@@ -106,7 +105,6 @@ export function liveChanges(context: ReadContext): readonly LiveChange[] {
 }
 
 function replacementOf(state: State, { changeId, paths }: ChangeRow): Hex16 | undefined {
-  if (!hasFeature(state.governance, 'unitReports')) return undefined
   const writer = lastWriter(state, paths[0] ?? '')
   if (writer === undefined || writer === changeId) return undefined
   const later = state.changes.get(writer)

@@ -5,7 +5,7 @@
 import {
   decodeDocuments,
   decideGrantTerms,
-  hasFeature,
+  predates,
   kindOfPath,
   overlay,
   requiredChecks,
@@ -103,10 +103,10 @@ export function safeguardsOf(
   const triggers =
     grant.kind === 'granted' ? actingTriggers(state, granted, grant.terms.triggers) : []
   // Reports at lower levels keep the fields that they have always had.
-  const stages = hasFeature(state.governance, 'unitReports') ? (body.stages?.length ?? 0) : 0
-  const schemas = hasFeature(state.governance, 'fileSchemas')
-    ? findFileSchemas(state, granted.paths)
-    : []
+  const stages = predates(state.governance, 'unitReports') ? 0 : (body.stages?.length ?? 0)
+  const schemas = predates(state.governance, 'fileSchemas')
+    ? []
+    : findFileSchemas(state, granted.paths)
   return {
     signals: triggers.filter((name) => state.governance.signals.has(name)),
     checks: requiredChecks(state.governance, rules, body).map(({ name }) => name),

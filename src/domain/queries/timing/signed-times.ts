@@ -2,7 +2,6 @@
 import {
   durationMs,
   durationText,
-  hasFeature,
   isAbortOnly,
   kindOfPath,
   later,
@@ -86,9 +85,7 @@ function* warnOfRollback(
   const body = context.reader.body(change)
   const until = isAbortOnly(body) ? undefined : body.rollback?.until
   const kinds: readonly ChangeKind[] = body.rollback?.ops ? ['rollback', 'config'] : ['rollback']
-  const isStoppable =
-    change.kind !== 'freeze' && hasFeature(context.state.governance, 'authorities')
-  const freezes = isStoppable ? findFrozenSpans(context, change, table.now, kinds) : []
+  const freezes = change.kind === 'freeze' ? [] : findFrozenSpans(context, change, table.now, kinds)
   if (until === undefined && freezes.length === 0) return
   const found = decideGrant(context, change)
   if (found.kind === 'none') return

@@ -1,7 +1,7 @@
 /** Tells when a list or a receipt of a node would differ from one that was made before. */
 import {
   deliveredAt,
-  hasFeature,
+  predates,
   isAtOrBelow,
   type Hex16,
   type Path,
@@ -32,7 +32,7 @@ export function listVersion(state: State, prefix: Path, viewer: Viewer | undefin
 export function receiptsVersion(state: State, changeIds: readonly Hex16[]): string {
   const { governance, stored } = state
   // Without salts, a receipt may have had to show a restricted proposal. That must end with the next entry.
-  const mayExpose = governance.readers.size > 0 && !hasFeature(governance, 'salts')
+  const mayExpose = governance.readers.size > 0 && predates(governance, 'salts')
   const versions = changeIds.map((changeId) => touchesOf(state).versionOf(changeId))
   return [mayExpose ? stored.appliedIndex : 0, ...versions].join()
 }

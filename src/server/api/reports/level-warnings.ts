@@ -3,8 +3,8 @@ import {
   deploymentsPrefix,
   featureLevelPath,
   fileGlobsOf,
-  hasFeature,
   isPath,
+  predates,
   type Feature,
   type Op,
   type PolicyDocument,
@@ -63,7 +63,8 @@ export function* warnOfLevel(now: () => Reads, ops: readonly Op[]): Steps<readon
   const warnings: string[] = []
   for (const consequence of consequences) {
     const { feature, text } = consequence
-    if (hasFeature(now().status(), feature) || !hasFeature(Number(raise.value), feature)) continue
+    const isBrought = predates(now().status(), feature) && !predates(Number(raise.value), feature)
+    if (!isBrought) continue
     const paths = yield* findConcerned(now, consequence)
     if (paths.length > 0) warnings.push(text(firstFew(paths, namesMax)))
   }

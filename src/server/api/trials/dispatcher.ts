@@ -1,7 +1,7 @@
 /** Hands the open changes to the units that try them, and tells readers whether a trial is coming. */
 import {
   features,
-  hasFeature,
+  predates,
   serviceScopeOf,
   type Hex16,
   type Id,
@@ -201,7 +201,7 @@ export class TrialDispatcher {
   }
 
   #admit(service: Id): void {
-    this.#hasLevel ||= hasFeature(this.#options.reads.status(), 'trials')
+    this.#hasLevel ||= !predates(this.#options.reads.status(), 'trials')
     if (!this.#hasLevel) {
       throw new CountersignError('FEATURE_LEVEL', `Trials need feature level ${features.trials}.`)
     }

@@ -7,7 +7,7 @@
  * An entry that fails the pre-check when applied ("noise") is evidence against the leader. So the leader appends
  * nothing whose check an unapplied entry could overturn.
  */
-import { limits, hasFeature, featureLevelMax } from '../../../core/approval/index.js'
+import { limits, featureLevelMax } from '../../../core/approval/index.js'
 import type { ErrorCode } from '../../../base/error-table.js'
 import { CountersignError, type Refusal } from '../../../base/errors.js'
 import { membersOf, type Event, type ProposalOutcome } from '../../../core/raft/index.js'
@@ -86,8 +86,7 @@ export class Submissions {
     await leaderWait.untilKnown()
     const isLarge = hasLargeBody(command) || hasLargeParts(command)
     const suspects = isLarge ? await this.#prepare(command) : undefined
-    if (hasFeature(options.machine.featureLevel, 'sameReaders') && namesReaders(command))
-      await this.#scanAhead(command)
+    if (namesReaders(command)) await this.#scanAhead(command)
     let result = options.admitForged ? null : this.#precheck(command, suspects)
     while (result === 'too early') {
       this.#checkRoom()
@@ -109,11 +108,7 @@ export class Submissions {
     const { options, push } = this.#parts
     this.#checkRoom()
     // The entry carries its feature level, so that an older build never applies it by older rules.
-    const { featureLevel } = options.machine
-    const payload = encodeCommand(
-      command,
-      hasFeature(featureLevel, 'safeguards') ? featureLevel : undefined,
-    )
+    const payload = encodeCommand(command, options.machine.featureLevel)
     this.#commands.set(payload, command)
     this.#lastId += 1
     const id = this.#lastId

@@ -3,12 +3,7 @@
  * and the detections that ask for a rollback. The state machine counts them.
  */
 import { randomBytes } from 'node:crypto'
-import {
-  features,
-  hasFeature,
-  unitReportsTrigger,
-  type Hex16,
-} from '../../../core/approval/index.js'
+import { features, predates, unitReportsTrigger, type Hex16 } from '../../../core/approval/index.js'
 import { filterInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
 import type { TimeSlices } from '../../../base/time-slices.js'
@@ -294,8 +289,8 @@ export class UnitResponder {
     const found = this.#harms.of(changeId)
     if (found === undefined) return {}
     const { harmedAt, ending } = found
-    const isKnown = hasFeature(this.#options.machine.status(), 'incidentEndings')
-    return isKnown ? { harmedAt, ending: { ...ending } } : { harmedAt }
+    if (predates(this.#options.machine.status(), 'incidentEndings')) return { harmedAt }
+    return { harmedAt, ending: { ...ending } }
   }
 
   #isBackingOff(changeId: Hex16): boolean {

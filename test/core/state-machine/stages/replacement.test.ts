@@ -185,10 +185,7 @@ await t.test('what would not lead to the state that approvers saw is refused', a
   }
 })
 
-await t.test('below level 16 nothing is replaced, and nobody is advised to', async (t) => {
+await t.test('below level 16 nothing is replaced', async (t) => {
   const { harness, rollout } = begun(15)
   t.equal(outcome(harness.apply(harness.proposeCommand(replacing(harness, rollout)))), 'STALE_BASE')
-  const onTop = approvedBy(harness, { by: 'alice', set: { '/prod/a': 4 } }, approvers)
-  const [obstacle] = harness.change(onTop).explanation.blocked
-  t.match(obstacle?.message, /would make this change stale.*approved again\.$/)
 })

@@ -65,7 +65,7 @@ await t.test('people take one back, by its own approvals or by another change', 
     timeline: [{ what: 'activated' }, { what: 'asked', by: ['dave'] }, { what: 'rolled-back' }],
   })
   const { trigger, timeToRestoreMs } = harness.machine.reads.incident(changeId) ?? {}
-  t.same({ trigger, timeToRestoreMs }, { trigger: undefined, timeToRestoreMs: 0 })
+  t.same({ trigger, timeToRestoreMs }, { trigger: undefined, timeToRestoreMs: undefined })
   const other = bad(harness)
   const target = { changeId: other, contentDigest: harness.change(other).contentDigest }
   harness.tick(16 * minute)

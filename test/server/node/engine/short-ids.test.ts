@@ -13,8 +13,8 @@ function proposal(
   person: 'alice' | 'bob',
   digits: string,
   modRevision = 0,
-  { people, clusterId } = cluster,
 ): ReturnType<typeof command> {
+  const { people, clusterId } = cluster
   const signer = people[person]
   const path = '/prod/pool'
   const composed = composePropose({
@@ -52,14 +52,4 @@ await t.test('of proposals with one short id that arrive together, one is opened
 await t.test('a refused proposal holds no short id', async (t) => {
   t.match(await leader.submit(proposal('bob', 'decade001', 7)), { refusal: { code: 'STALE_BASE' } })
   t.match(await leader.submit(proposal('alice', 'decade002')), { kind: 'accepted' })
-})
-
-await t.test('below level 16, a program can still count its ids up', async (t) => {
-  const older = new InProcessCluster({ nodes: 1, founding: { featureLevel: 15 } })
-  t.teardown(() => older.stopAll())
-  await older.startAll()
-  const node = await older.leader()
-  for (const digits of ['000000001', '000000002']) {
-    t.match(await node.submit(proposal('bob', digits, 0, older)), { kind: 'accepted' })
-  }
 })

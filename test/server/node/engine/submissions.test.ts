@@ -53,7 +53,7 @@ await t.test('what was proposed here is given back as it is, once', (t) => {
   const { submissions, proposals } = submissionsOf(1)
   void submissions.propose(command)
   const [{ payload } = { payload: new Uint8Array() }] = proposals
-  t.strictSame(payload, encodeCommand(command))
+  t.strictSame(payload, encodeCommand(command, 1))
   t.equal(submissions.commandIn(payload), command)
   const again = submissions.commandIn(payload)
   t.not(again, command)
