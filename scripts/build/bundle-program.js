@@ -19,11 +19,11 @@ const programs = {
   'scanner-worker': 'src/server/node/analysis/scanner-worker.js',
 }
 
-/** At these paths in dist/ the build writes a short script that loads the program. They are released, so they stay. */
+/** At these paths in dist/ the build writes a short script that loads the program. */
 const starters = {
   countersign: 'src/cli/main.js',
-  'analysis-worker': 'src/node/analysis/analysis-worker.js',
-  'scanner-worker': 'src/node/analysis/scanner-worker.js',
+  'analysis-worker': 'src/server/node/analysis/analysis-worker.js',
+  'scanner-worker': 'src/server/node/analysis/scanner-worker.js',
 }
 
 /**

@@ -76,8 +76,6 @@ function copyPages() {
     .map((name) => name.split(path.sep).join('/'))
     .filter((name) => name.endsWith('.md'))
     .map((name) => name.slice(0, -3))
-    // The stub of a moved page only serves old links into the repository.
-    .filter((name) => !readFileSync(path.join(docs, `${name}.md`), 'utf8').startsWith('Moved to '))
   cpSync(path.join(docs, 'images'), path.join(copies, 'images'), { recursive: true })
   const order = ['README', ...Object.values(chapters).flat()]
   const rank = (name) => (order.indexOf(name) + order.length + 1) % (order.length + 1)

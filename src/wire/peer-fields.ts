@@ -83,12 +83,12 @@ export const hello = message(
     clientAddress: shortText,
     /** The node's peer address (host:port); empty if it announces none. */
     peerAddress: shortText,
-    /** The URL of its web page; absent from older builds. */
+    /** The URL of its web page. */
     pageUrl: optional(shortText),
-    /** The node's build, only for display. Absent before version 0.4. */
+    /** The node's build, only for display. */
     version: optional(shortText),
     commit: optional(shortText),
-    /** Absent from older builds, and in calls outside the Raft stream. */
+    /** Absent in calls outside the Raft stream. */
     run: optional(run),
   },
   'hello',

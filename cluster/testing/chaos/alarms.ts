@@ -9,8 +9,7 @@ interface Alarm {
 }
 
 const alarms: Readonly<Record<string, Alarm>> = {
-  // A leader of an older build may append an outdated Tick (a log time entry), which nodes report as forged.
-  forgery: { line: /wrote an unchecked command/, causes: ['mixed-version'] },
+  forgery: { line: /wrote an unchecked command/, causes: [] },
   damage: { line: /_DAMAGED|GUARD_LOST/, causes: ['byte-flip'] },
   'a fork': { line: /DIVERGED|_CONTRADICTED|RAFT_SAFETY_VIOLATION/, causes: [] },
   'an older disk': { line: /_SET_BACK/, causes: ['image-back', 'copied-folder'] },

@@ -34,8 +34,7 @@ export async function unsyncedBuild({ directory }: ClusterPlan): Promise<string>
   return path.join(copy, 'cli', 'main.js')
 }
 
-/** Up to version 0.5 this file was not under core/. */
-const levelFile = ':(glob)src/**/approval/bodies/features.ts'
+const levelFile = 'src/core/approval/bodies/features.ts'
 
 export const programOf = (build: string): string => path.resolve(build, 'src', 'cli', 'main.js')
 

@@ -153,13 +153,9 @@ export class ChaosCluster {
     for (const id of ids) await this.#start(id)
   }
 
-  /** Starts the node once with another build, and with Raft settings that an older build also knows. */
+  /** Starts the node once with another build. */
   async startOther(id: string, program: string): Promise<void> {
-    const file = configFile(this.directory, id)
-    const known = JSON.parse(await readFile(file, 'utf8')) as Record<string, object>
-    const config = path.join(path.dirname(file), 'node-other.json')
-    await writeFile(config, JSON.stringify({ ...known, raft: timing }))
-    await this.#start(id, { program, config })
+    await this.#start(id, program)
   }
 
   /** Starts the node with a closed pipe as its output. */
@@ -201,11 +197,11 @@ export class ChaosCluster {
     if (this.keep) this.journal.note('phase', `kept in ${this.directory}`)
   }
 
-  async #start(id: string, other?: OtherBuild, output?: 'a closed pipe'): Promise<void> {
+  async #start(id: string, program?: string, output?: 'a closed pipe'): Promise<void> {
     await this.links.setDead(id, false)
     this.#allowedExits.delete(id)
     const node = this.cluster.node(id)
-    node.start({}, other, output)
+    node.start({}, program, output)
     this.#reportUnexpectedExit(node)
   }
 

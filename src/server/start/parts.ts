@@ -116,9 +116,8 @@ export function peersOf(parts: NodeParts): Peers {
   })
 }
 
-/** `room` is the older name of the `component` field. It is still logged because log filters may use it. */
-export function partLog(log: Logger, component: string, room = component): Logger {
-  return log.child({ component, room })
+export function partLog(log: Logger, component: string): Logger {
+  return log.child({ component })
 }
 
 interface ConnectionsMax {

@@ -107,7 +107,7 @@ export async function startPorts(
     ...(tunnel && { tunnel }),
     limits: { connectionsMax: connections.client },
     tls: certificates.identity,
-    logger: partLog(log, 'grpc', 'api'),
+    logger: partLog(log, 'grpc'),
   })
   stopOrder.set('api', api)
 
@@ -169,7 +169,7 @@ export async function startPorts(
           })
         ).value,
     },
-    logger: partLog(log, 'admin', 'status'),
+    logger: partLog(log, 'admin'),
   })
   opened.statusUrl = status.url
   stopOrder.set('status', () => status.close())

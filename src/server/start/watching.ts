@@ -154,7 +154,7 @@ async function startDetector(
     clusterId,
     mode: config.response.mode,
     agreementMs: durationMs(genesis.agreementWindow),
-    log: partLog(log, 'incidents', 'response'),
+    log: partLog(log, 'incidents'),
   }
   const isInTouch = (): boolean => node.leadership().leader !== null
   const watching = { ...options, units, timeSlices, isInTouch }

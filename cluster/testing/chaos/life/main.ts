@@ -4,19 +4,19 @@
  * Exit codes: 0 passed; 1 failed, and the logs are kept; 2 this machine cannot run it; 3 bad options.
  */
 import { markdownOf } from '../../harness/markdown.js'
-import { olderBuild, programOf } from '../builds.js'
+import { releasedBuild, programOf } from '../builds.js'
 import { ChaosCluster } from '../chaos-cluster.js'
 import { Journal } from '../journal.js'
 import { NotExercised } from '../run.js'
 import { Life } from './life.js'
 import { checkReader } from './verdict.js'
 
-/** The cluster is founded by this commit, at feature level 14. */
-const released = '339c7e09'
+/** The cluster is founded by this release. */
+const released = '0.6.0'
 
 async function found(): Promise<ChaosCluster> {
-  const build = await olderBuild(released)
-  if (build === undefined) throw new NotExercised(`it needs a clone with the commit ${released}`)
+  const build = await releasedBuild(released)
+  if (build === undefined) throw new NotExercised(`it needs a clone with the release ${released}`)
   return ChaosCluster.open({
     nodes: 3,
     basePort: undefined,

@@ -5,7 +5,6 @@
 import { access } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { featureLevelMax } from '../../../../src/client/api/index.js'
-import { configure, raftSettings } from '../chaos-cluster.js'
 import { olderBuild, programOf } from '../builds.js'
 import { pause, type Nemesis, type Strike } from '../nemesis.js'
 import { countersign, governedChange } from '../operator.js'
@@ -15,7 +14,6 @@ const levelPath = '/sys/cluster/featureLevel'
 /** The number of strikes before the level is raised. */
 const roundsBefore = 2
 const haltsWithinMs = 30_000
-const never = 1_000_000
 
 export const mixedVersion: Nemesis = {
   name: 'mixed-version',
@@ -28,15 +26,13 @@ export const mixedVersion: Nemesis = {
   },
   // The older build creates the cluster, because it would not know the feature level of a newer genesis.
   initProgram: ({ otherBuild }) => otherBuild && programOf(otherBuild),
-  prepare: async ({ directory, nodes }, { otherBuild }) => {
+  prepare: async (_plan, { otherBuild }) => {
     if (otherBuild === undefined) return 'no older commit is at hand; say --other-build'
     const found = await access(programOf(otherBuild)).then(
       () => true,
       () => false,
     )
     if (!found) return `there is no build in ${otherBuild}`
-    // An older build may be unable to read a log that this build has compacted, so snapshots stay off for now.
-    for (const id of nodes) await configure(directory, id, { raft: { snapshotEntries: never } })
     return undefined
   },
   strike: async (strike) => {
@@ -85,17 +81,10 @@ async function refusedToRaise(strike: Strike): Promise<void> {
   strike.chaos.journal.note('phase', 'the level is not raised beside an old build')
 }
 
-/** Raises the feature level. That rules out a downgrade, so snapshots are turned on again. */
 async function raise(strike: Strike): Promise<void> {
   const { chaos } = strike
   await governedChange(strike, ...levelProposal)
   chaos.journal.note('phase', `the feature level is ${featureLevelMax} from now on`)
-  for (const id of chaos.ids) {
-    await configure(chaos.directory, id, { raft: raftSettings })
-    await chaos.stop(id)
-    await chaos.start(id)
-    await chaos.cluster.node(id).ready()
-  }
 }
 
 /** Checks that an older build logs the reason and exits at the new level, whose entries it could not apply. */

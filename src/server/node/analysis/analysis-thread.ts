@@ -28,7 +28,7 @@ const resourceLimits = { maxYoungGenerationSizeMb: 3 }
 
 /** The build writes these scripts, which load the bundled workers (scripts/build/bundle-program.js). */
 const workerScript = (name: 'analysis' | 'scanner'): URL =>
-  new URL(`../../../node/analysis/${name}-worker.js`, import.meta.url)
+  new URL(`./${name}-worker.js`, import.meta.url)
 
 type Reply<Result> = { readonly result: Result } | { readonly failure: string }
 

@@ -3,7 +3,7 @@
  * with its values. The receipt then waits for a later leaf: the next event, or the leaf of a checkpoint, which the
  * leader has certified too for this purpose.
  *
- * The wait is limited, because a leader of an older build does not do that, and services must still start.
+ * The wait is limited, because services must still start when there is no leader.
  */
 import { decodeBody, featureLevelMax } from '../../../core/approval/index.js'
 import { decodeLeaf } from '../../../core/audit/index.js'

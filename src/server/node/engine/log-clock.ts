@@ -70,10 +70,6 @@ interface LogClockPorts {
    * True if this leader has applied the entries of earlier terms. One of them may be a Tick that outdates all stamps.
    */
   readonly hasAppliedEarlierTerms: () => boolean
-  /**
-   * True if a member runs an older build, which deposes the leader after 30 s without a Tick while anything is pending.
-   */
-  readonly hasLegacyPeer: () => boolean
   readonly machine: TimedMachine
   /** Called with each new log time, which a majority of the nodes has signed. */
   readonly attested?: (ms: number) => void
@@ -325,15 +321,14 @@ export class LogClock {
   }
 
   #leaderDelayMs(pending: TimedPending): number {
-    const { clock, machine, hasAppliedEarlierTerms, hasLegacyPeer } = this.#ports
+    const { clock, machine, hasAppliedEarlierTerms } = this.#ports
     const now = clock.monotonicMs()
     if (this.#round !== null) return Math.max(0, this.#lastRoundAtMs + roundTimeoutMs - now)
     if (!hasAppliedEarlierTerms()) return Number.POSITIVE_INFINITY
     if (this.#isTickInFlight()) return tickLostAfterMs
-    const untilRegular =
-      this.#isTickWantedSoon(pending) || hasLegacyPeer()
-        ? this.#lastRoundAtMs + this.#regularMs(pending) - now
-        : Number.POSITIVE_INFINITY
+    const untilRegular = this.#isTickWantedSoon(pending)
+      ? this.#lastRoundAtMs + this.#regularMs(pending) - now
+      : Number.POSITIVE_INFINITY
     const untilDeadline =
       pending.next === undefined || pending.next <= machine.logTime
         ? Number.POSITIVE_INFINITY

@@ -1,5 +1,4 @@
 /** Connects the Raft loop to the parts that act on its output. cluster-node.ts is the node's outer interface. */
-import { hasFeature } from '../../../core/approval/index.js'
 import {
   InvariantChecker,
   logIndex,
@@ -328,10 +327,6 @@ function createNodeLogClock(parts: NodeLogClockParts): LogClock {
     lastIndex: () => raft.status().lastIndex,
     isCaughtUp: () => appliedIndex() >= raft.status().commitIndex,
     hasAppliedEarlierTerms: () => appliedIndex() >= leadership.termStart,
-    hasLegacyPeer: () =>
-      peers
-        .links()
-        .some(({ hello }) => hello !== null && !hasFeature(hello.featureLevelMax, 'safeguards')),
     machine,
     attested: (ms) => {
       clockTrust?.attested(ms)

@@ -201,10 +201,6 @@ export class HealthWatch implements HealthPort {
 
   #measure(others: readonly NodeId[]): Vitals {
     const { disk, peers } = this.#options
-    // An older build sends no reports, so an open stream counts as contact.
-    for (const { id, connected, hello } of peers.links()) {
-      if (connected && (hello?.protocolMax ?? 0) < 2) this.#links.received(id)
-    }
     const links = this.#links.vitals(others)
     for (const link of peers.links()) {
       const tripMs = links.find(({ peer }) => peer === link.id)?.roundTripMs ?? null

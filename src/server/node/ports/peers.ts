@@ -130,7 +130,7 @@ export type PeerNotices = PeerChannel<DeliveredNotices>
 export type ToldLogouts = Content<'logouts'>
 
 export interface PeerLogouts extends PeerChannel<ToldLogouts> {
-  /** True for a peer of an earlier release, at which nobody can have logged out. */
+  /** True for a peer of 0.6, at which nobody can have logged out. */
   keepsNone(id: NodeId): boolean
 }
 

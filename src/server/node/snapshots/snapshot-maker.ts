@@ -27,10 +27,6 @@ import type { FaultPoint } from '../engine/rare-sites.js'
 
 /** A state up to this size is always saved whole. */
 const smallBytes = 4 * 1024 * 1024
-/** Below this feature level a node may be downgraded to a build that cannot read increments. */
-const incrementsLevel = 15
-/** Until then, a snapshot above `fromBytes` waits until a share of its size was applied, at most `bytesMax`. */
-const wholeOnlyWait = { fromBytes: 16 * 1024 * 1024, share: 0.1, bytesMax: 64 * 1024 * 1024 }
 
 export interface SnapshotThresholds {
   /** Applied entries since the last snapshot. */
@@ -55,7 +51,6 @@ export interface SnapshotMakerPorts extends SnapshotThresholds {
   readonly snapshotStore: SnapshotStore
   readonly timeSlices: TimeSlices
   readonly rare?: FaultPoint
-  readonly featureLevel: () => number
   /** Schedules another call of `stored`, even if no entry arrives. */
   readonly repeatStored: () => void
   readonly saved: (snapshot: SnapshotMeta) => void
@@ -114,15 +109,15 @@ export class SnapshotMaker {
   #isDue(): boolean {
     const { snapshotEntries, snapshotBytes } = this.#ports
     const isOverThreshold = this.#entries >= snapshotEntries || this.#bytes >= snapshotBytes
-    return this.#isWholeDue || (isOverThreshold && this.#isWorthIt())
+    return this.#isWholeDue || isOverThreshold
   }
 
   /** Returns the snapshot on which the next one builds, or null if that has to be whole. */
   #baseFor(applied: AppliedPoint): SnapshotInfo | null {
-    const { snapshotStore, featureLevel, rare } = this.#ports
+    const { snapshotStore, rare } = this.#ports
     const latest = snapshotStore.latest()
     if (latest === null || latest.index >= applied.index || this.#isWholeDue) return null
-    if (featureLevel() < incrementsLevel || !snapshotStore.takesIncrement(latest.index)) return null
+    if (!snapshotStore.takesIncrement(latest.index)) return null
     const isLarge =
       latest.size > smallBytes ||
       rare?.('snapshot-maker: a small state is saved as an increment') === true
@@ -141,13 +136,6 @@ export class SnapshotMaker {
 
   #isNeeded(): boolean {
     return this.#neededIndex > (this.#ports.snapshotStore.latest()?.index ?? 0)
-  }
-
-  #isWorthIt(): boolean {
-    if (this.#ports.featureLevel() >= incrementsLevel) return true
-    const { fromBytes, share, bytesMax } = wholeOnlyWait
-    const size = this.#ports.snapshotStore.latest()?.size ?? 0
-    return size <= fromBytes || this.#bytes >= Math.min(share * size, bytesMax)
   }
 
   /** Resets the counters after a peer's snapshot was installed. */

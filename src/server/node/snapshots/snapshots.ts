@@ -65,7 +65,6 @@ export class Snapshots {
     this.#maker = new SnapshotMaker({
       ...options,
       ...options.thresholds,
-      featureLevel: () => options.machine.status().featureLevel,
       saved: (snapshot) => {
         log.info({ index: snapshot.index }, 'snapshot saved')
         push({ kind: 'snapshotSaved', snapshot })

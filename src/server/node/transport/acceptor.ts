@@ -27,7 +27,7 @@ import {
 import { InboundStream, type Call } from './inbound-stream.js'
 import { admitOne, type Admission } from './one-identity.js'
 import type { OwnAddress } from './own-address.js'
-import type { Endpoint } from './peer-identity.js'
+import { isTooOld, type Endpoint } from './peer-identity.js'
 
 export interface AcceptorEvents {
   readonly peer: PeerEvents
@@ -216,6 +216,7 @@ export class Acceptor {
   #count(why: CountersignError, remote: string): void {
     if (why.code === 'PEER_REFUSED' || why.code === 'NODE_REMOVED') this.#hellosRefused += 1
     else if (why.code === 'MALFORMED_REQUEST') this.#framesRefused += 1
+    if (isTooOld(why)) return
     const facts = { remote, code: why.code, reason: why.message }
     this.#own.options.log?.warn(facts, 'peer stream refused')
   }

@@ -284,7 +284,7 @@ export async function serveTransfer(
 
 /**
  * Sends the restore notice to a node from before the restore. TLS proves that the answering node is `peer.id`. Throws
- * UNREACHABLE, also for an older build that does not know the call.
+ * UNREACHABLE.
  */
 export async function showRestore(
   speaker: Pick<PeersOptions, 'tls'>,

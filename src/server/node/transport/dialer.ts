@@ -10,7 +10,7 @@ import { Backoff } from '../../../base/backoff.js'
 import { OutboundStream, type Outbox } from './outbound-stream.js'
 import { parseAddress, type HostPort } from '../../../base/address.js'
 import { PeerCertificate, probe, shownCertificate, tlsFailure, type Probe } from './probe.js'
-import type { Endpoint } from './peer-identity.js'
+import { isTooOld, type Endpoint } from './peer-identity.js'
 
 /** A stream that lasted this long resets the backoff. */
 const steadyAfterMs = 1000
@@ -186,7 +186,7 @@ export class Dialer {
 
   /** Logs a reason once, however often it repeats. */
   #note(error: CountersignError): void {
-    if (this.#lastError !== error.message) {
+    if (this.#lastError !== error.message && !isTooOld(error)) {
       const facts = { peer: this.#peer.id, code: error.code, reason: error.message }
       this.#own.options.log?.warn(facts, 'no peer stream: cannot connect')
     }

@@ -1,5 +1,6 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { CountersignError } from '../../../base/errors.js'
+import { invariant } from '../../../base/invariant.js'
 import type { PeerEvents, PeerMember } from '../ports/index.js'
 import { decodeFrame, encodeFrame, type Frame, type Hello } from '../../../wire/index.js'
 import { refusalStatus } from './channel.js'
@@ -70,8 +71,8 @@ export class InboundStream {
     return this.#peer
   }
 
-  /** Null for an older build, which does not identify its process. */
-  get run(): KnownRun | null {
+  get run(): KnownRun {
+    invariant(this.#run !== null, 'Only a stream that has sent its Hello is compared with another.')
     return this.#run
   }
 
@@ -86,7 +87,7 @@ export class InboundStream {
         clearTimeout(timer)
         resolve(presence)
       })
-      this.#call.write(encodeFrame({ kind: 'rollCall', address, runId: run?.id ?? '' }))
+      this.#call.write(encodeFrame({ kind: 'rollCall', address, runId: run.id }))
     })
   }
 
@@ -135,9 +136,13 @@ export class InboundStream {
       this.#refuse(identified.error)
       return
     }
-    this.#isIdentified = true
     const { run } = frame.hello
-    this.#run = run === undefined ? null : knownRun(run, performance.now())
+    if (run === undefined) {
+      this.#refuse(new CountersignError('MALFORMED_REQUEST', 'The Hello names no process.'))
+      return
+    }
+    this.#isIdentified = true
+    this.#run = knownRun(run, performance.now())
     const admission = await this.#events.arrives(identified.peer)
     if (this.#ended) return
     if (admission.kind === 'refused') {

@@ -50,7 +50,7 @@ export async function admitOne(
       ? [newcomer, other]
       : [other, newcomer]
     // Equal process ids are not reported as a copy: one stream may be an abandoned attempt of the same process.
-    if (younger.run?.id !== elder.run?.id) copied(node, younger.address)
+    if (younger.run.id !== elder.run.id) copied(node, younger.address)
     const error = copiedError(node, elder, nowMs())
     if (younger === newcomer) return { kind: 'refused', error }
     other.dismiss(error)
@@ -64,7 +64,7 @@ export function copiedError(
   { run, address }: PeerProcess,
   nowMs: number,
 ): CountersignError {
-  const seconds = Math.round((nowMs - (run?.startedMs ?? nowMs)) / 1000)
+  const seconds = Math.round((nowMs - run.startedMs) / 1000)
   const message = `Another process already runs as ${nodeId}, at ${address}. It has run for ${seconds} s, longer than this one.`
   return new CountersignError('NODE_COPIED', message, { details: { nodeId, address } })
 }
@@ -76,8 +76,7 @@ export interface KnownRun extends Pick<Run, 'id' | 'attempt'> {
 }
 
 export interface PeerProcess {
-  /** Null for an older build, which does not identify its process. */
-  readonly run: KnownRun | null
+  readonly run: KnownRun
   /** The address that it dials from. */
   readonly address: string
 }
@@ -95,15 +94,12 @@ export function knownRun({ id, attempt, ageMs }: Run, nowMs: number): KnownRun {
   return { id, attempt, startedMs: nowMs - ageMs }
 }
 
-/** An older build does not identify its process, and is assumed to be the same one. */
-export function isSameProcess(connected: KnownRun | null, newcomer: KnownRun | null): boolean {
-  if (connected === null || newcomer === null) return true
+export function isSameProcess(connected: KnownRun, newcomer: KnownRun): boolean {
   return newcomer.id === connected.id && newcomer.attempt > connected.attempt
 }
 
 /** Compares two live processes. If a running machine was cloned, the one that connects later counts as younger. */
-export function isYounger(newcomer: KnownRun | null, connected: KnownRun | null): boolean {
-  if (newcomer === null || connected === null) return true
+export function isYounger(newcomer: KnownRun, connected: KnownRun): boolean {
   if (newcomer.id === connected.id) return true
   if (newcomer.startedMs === connected.startedMs) return newcomer.id > connected.id
   return newcomer.startedMs > connected.startedMs

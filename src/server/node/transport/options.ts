@@ -90,5 +90,8 @@ export const defaultTiming: TransportTiming = {
   fetchStallMs: 5000,
 }
 
-/** The peer protocol versions that this build supports. 2 adds vitals, 3 disk reports, 4 delivered notices, 5 logouts. */
+/** The peer protocol versions that this build supports. Version 5 adds logouts. */
 export const protocol = { min: 1, max: 5 } as const
+
+/** The oldest release whose nodes may be peers, and the highest feature level that it knows. */
+export const oldestPeer = { version: '0.6', featureLevelMax: 18 } as const

@@ -88,7 +88,7 @@ export class OwnAddress {
     const { nodeId } = this.#own.options
     const nowMs = performance.now()
     const own = this.#own.presence.run.known(nowMs)
-    if (newcomer.run?.id === own.id) return { kind: 'greeted' }
+    if (newcomer.run.id === own.id) return { kind: 'greeted' }
     if (this.#own.presence.isLeaving) {
       const error = new CountersignError('NODE_STOPPING', `${nodeId} is shutting down.`)
       return { kind: 'refused', error }

@@ -5,6 +5,7 @@ import type { Hello } from '../../../wire/index.js'
 import type { KnownMembers, PeerMember } from '../ports/index.js'
 import type { OwnPresence } from './one-identity.js'
 import {
+  oldestPeer,
   protocol,
   type PeersOptions,
   type CallerIdentity,
@@ -88,6 +89,7 @@ export function identifyPeer(
   if (peer !== undefined && hello.incarnation !== peer.incarnation) {
     return refused('incarnation', peer.incarnation, hello.incarnation)
   }
+  if (hello.featureLevelMax < oldestPeer.featureLevelMax) return tooOld(hello.nodeId)
   if (hello.protocolMin > protocol.max || hello.protocolMax < protocol.min) {
     const range = (min: number, max: number): string => `${min}-${max}`
     const theirs = range(hello.protocolMin, hello.protocolMax)
@@ -109,6 +111,17 @@ function removed(nodeId: string): PeerRefused {
     error: new CountersignError('NODE_REMOVED', message, { details: { nodeId } }),
   }
 }
+
+function tooOld(nodeId: string): PeerRefused {
+  const message = `${quoted(nodeId)} runs a version older than ${oldestPeer.version}, which cannot work with newer nodes. Stop all nodes, upgrade them, and start them again (docs/operating/upgrading.md#upgrade-a-cluster).`
+  return {
+    kind: 'refused',
+    error: new CountersignError('PEER_REFUSED', message, { details: { isTooOld: true } }),
+  }
+}
+
+/** `MemberList` logs this refusal, once for both directions. */
+export const isTooOld = ({ details }: CountersignError): boolean => details['isTooOld'] === true
 
 function refused(field: string, ours: string, theirs: string): PeerRefused {
   const message = `The peer was refused: ${field} is ${quoted(theirs)}, expected ${quoted(ours)}.`
@@ -139,6 +152,7 @@ export function certificateNames(subjectAltName: string | undefined): readonly s
 /** The nodes that this one may currently talk to: first from genesis, later from the log. */
 export class MemberList {
   readonly #options: PeersOptions
+  readonly #loggedAsTooOld = new Set<NodeId>()
   #known: KnownMembers
 
   constructor(options: PeersOptions) {
@@ -204,6 +218,14 @@ export class MemberList {
   identify(expected: PeerMember | null, claimed: ClaimedIdentity): Identified {
     const { members, removed, anyone } = this.#known
     const rules = { ...this.#options, peers: members, removed, anyone }
-    return identifyPeer(rules, expected, claimed)
+    const identified = identifyPeer(rules, expected, claimed)
+    const peer = claimed.hello.nodeId
+    if (identified.kind === 'peer') this.#loggedAsTooOld.delete(peer)
+    else if (isTooOld(identified.error) && !this.#loggedAsTooOld.has(peer)) {
+      this.#loggedAsTooOld.add(peer)
+      const { code, message } = identified.error
+      this.#options.log?.warn({ peer, code }, message)
+    }
+    return identified
   }
 }

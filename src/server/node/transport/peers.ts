@@ -3,7 +3,6 @@
  * it dialled. So each direction is FIFO, and every node detects a dead peer by itself. The set of peers can change at
  * run time.
  */
-import { hasFeature } from '../../../core/approval/index.js'
 import type { Message, NodeId } from '../../../core/raft/index.js'
 import type {
   ControlFrame,
@@ -16,7 +15,6 @@ import type {
 import { knowsLogouts } from '../ports/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { invariant } from '../../../base/invariant.js'
-import type { Hello } from '../../../wire/index.js'
 import { Acceptor, type AcceptorCounters, type AcceptorEvents } from './acceptor.js'
 import { Dialer } from './dialer.js'
 import { fetchFrom } from './calls.js'
@@ -30,21 +28,6 @@ export interface GrpcPeers extends Peers {
   /** The actual port, for callers that listen on port 0. */
   listeningPort(): number
   counters(): AcceptorCounters
-}
-
-/** Which peers may be sent each frame. An older build closes the stream on one that it does not know. */
-const isKnownTo: Readonly<Record<ControlFrame['kind'], (peer: Hello) => boolean>> = {
-  stampRequest: () => true,
-  stamp: () => true,
-  cosignRequest: (peer) => hasFeature(peer.featureLevelMax, 'auditLog'),
-  cosignature: (peer) => hasFeature(peer.featureLevelMax, 'auditLog'),
-  consumers: (peer) => hasFeature(peer.featureLevelMax, 'automaticRollback'),
-  statement: (peer) => hasFeature(peer.featureLevelMax, 'automaticRollback'),
-  reports: (peer) => hasFeature(peer.featureLevelMax, 'unitReports'),
-  vitals: (peer) => peer.protocolMax >= 2,
-  diskReport: (peer) => peer.protocolMax >= 3,
-  delivered: (peer) => peer.protocolMax >= 4,
-  logouts: knowsLogouts,
 }
 
 /** Throws CONFIG_INVALID for an unusable address or key material. */
@@ -140,7 +123,9 @@ export function createPeers(options: PeersOptions): GrpcPeers {
   function sendFrame(to: NodeId, frame: ControlFrame): boolean {
     const dialer = dialers.get(to)
     const hello = dialer?.link().hello
-    if (!dialer?.outbox || !hello || !isKnownTo[frame.kind](hello)) return false
+    if (!dialer?.outbox || !hello) return false
+    // A node of 0.6 closes the stream on a frame that it does not know.
+    if (frame.kind === 'logouts' && !knowsLogouts(hello)) return false
     dialer.outbox.sendFrame(frame)
     return true
   }

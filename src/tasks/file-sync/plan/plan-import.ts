@@ -140,7 +140,7 @@ async function planEdits(client: CountersignClient, request: ImportRequest): Pro
     entries,
     readership: rules.readership,
     ...(wanted.length === 0 && {
-      drift: findDrift(comparison, { ...rules, order }),
+      drift: findDrift(comparison, rules),
     }),
     blocked: layouts.blocked,
     restores: request.restores === true,

@@ -28,11 +28,6 @@ export interface NodeProcessOptions {
   readonly program?: string
 }
 
-export interface OtherBuild {
-  readonly program: string
-  readonly config: string
-}
-
 export interface NodeExit {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
@@ -41,7 +36,7 @@ export interface NodeExit {
 /** A generous limit, to allow for a busy machine. */
 const readyWithinMs = 120_000
 const pollMs = 25
-/** A starting node reports its readiness over IPC. It is still polled slowly, because an older build does not. */
+/** A starting node reports its readiness over IPC. It is still polled slowly, in case that message is lost. */
 const startingPollMs = 250
 
 /** glibc keeps freed memory in an arena for each thread. It reads this only at the start, so a node cannot set it itself. */
@@ -94,10 +89,11 @@ export class NodeProcess {
    */
   start(
     environment: Readonly<Record<string, string>> = {},
-    other?: OtherBuild,
+    otherProgram?: string,
     output: 'its log file' | 'a closed pipe' = 'its log file',
   ): void {
-    const { program = programPath, config } = other ?? this.#options
+    const { config } = this.#options
+    const program = otherProgram ?? this.#options.program ?? programPath
     if (this.#child !== undefined) throw new Error(`${this.id} is running already`)
     const log = openSync(this.#options.logFile, 'a')
     // In its own process group, the node does not get Ctrl-C. The launcher gets it and stops the nodes cleanly.

@@ -49,7 +49,6 @@ async function save(full: boolean): Promise<SaveResults> {
   const auditLog = new MemoryAuditLogDisk().open()
   await auditLog.startAt({ size: 0, frontier: [] })
   const maker = new SnapshotMaker({
-    featureLevel: () => 15,
     repeatStored: () => undefined,
     appliedBefore: { entries: 0, bytes: 0 },
     clusterId,

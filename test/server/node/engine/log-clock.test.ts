@@ -14,7 +14,6 @@ class Fixture {
   readonly clock = new ManualClock()
   /** The clock of the node under test is ahead of the others by so much. */
   aheadMs = 0
-  hasLegacyPeer = false
   hasAppliedEarlierTerms = true
   readonly ownClock = {
     monotonicMs: this.clock.monotonicMs,
@@ -87,7 +86,6 @@ class Fixture {
       },
       lastIndex: () => 10,
       isCaughtUp: () => true,
-      hasLegacyPeer: () => this.hasLegacyPeer,
       hasAppliedEarlierTerms: () => this.hasAppliedEarlierTerms,
       machine: this.machine,
       propose: (tick) => this.ticks.push(tick),
@@ -268,15 +266,6 @@ await t.test('a far deadline is met when the clock is set forward', (t) => {
   at.ticksWithin(60_000)
   at.clock.skewMs = 40 * dayMs
   t.equal(at.ticksWithin(6000).length, 1)
-  t.end()
-})
-
-await t.test('a member of an older build gets the regular Ticks that it expects', (t) => {
-  const at = new Fixture()
-  at.machine.pending = true
-  at.hasLegacyPeer = true
-  at.lead()
-  t.same(at.ticksWithin(30_000), [100, 10_000, 20_000, 30_000])
   t.end()
 })
 

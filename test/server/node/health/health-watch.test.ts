@@ -2,7 +2,6 @@ import t from 'tap'
 import { pino } from 'pino'
 import { ClockWatch } from '../../../../src/server/node/health/clock-watch.js'
 import { HealthWatch } from '../../../../src/server/node/health/health-watch.js'
-import type { PeerHello } from '../../../../src/server/node/ports/index.js'
 import { configurationOf, type Event, type RaftStatus } from '../../../../src/core/raft/index.js'
 import { ManualClock } from '../../../support/manual-clock.js'
 
@@ -18,7 +17,7 @@ const timing = {
 }
 
 /** Node `a`, which follows `b`; `c` does not answer. */
-function watched(protocolMax: number) {
+function watched() {
   const clock = new ManualClock()
   const events: Event[] = []
   let diskMs = 3
@@ -47,7 +46,7 @@ function watched(protocolMax: number) {
           address: 'b',
           connected: true,
           lastError: null,
-          hello: { protocolMax } as PeerHello,
+          hello: null,
         },
       ],
       sendFrame: () => true,
@@ -75,15 +74,8 @@ function watched(protocolMax: number) {
   }
 }
 
-await t.test('a node of an older build tells nothing, and is well while its stream stands', (t) => {
-  const older = watched(1)
-  older.clock.pass(20_000)
-  t.same(older.symptoms(), ['a ', 'b ', 'c silent'])
-  t.end()
-})
-
 await t.test('a node that fares badly lets others go first, while one of them is well', (t) => {
-  const { clock, watch, events, setDisk, isolate } = watched(2)
+  const { clock, watch, events, setDisk, isolate } = watched()
   const healthy = { diskMs: 3, pausedMs: 0, links: [] }
   const hear = (seconds: number, ofC = healthy): void => {
     for (let id = 1; id <= seconds; id += 1) {

@@ -40,7 +40,6 @@ async function setup(ports: Partial<SnapshotMakerPorts>): Promise<{
     auditLog,
     snapshotStore,
     timeSlices,
-    featureLevel: () => 14,
     repeatStored: () => undefined,
     saved: () => undefined,
     olderRemoved: () => Promise.resolve(),
@@ -90,41 +89,6 @@ await t.test('a snapshot that a peer is being fed outlives a newer one', async (
   t.same(held(), [4])
   await maker.stop()
 })
-
-await t.test(
-  'below level 15, a large snapshot waits until a tenth of its size was applied',
-  async (t) => {
-    const { maker, snapshotStore, logStore, stateStore } = await setup({})
-    const row = { key: 'row/a', value: new Uint8Array(20 * 1024 * 1024) }
-    const digest = new MultisetDigest()
-    digest.add(recordHash(row.key, row.value))
-    const apply = async (index: number, bytes: number): Promise<void> => {
-      await logStore.write({
-        install: null,
-        purgeTo: null,
-        hardState: { term: term(1), votedFor: null, commit: logIndex(index) },
-        truncateAfter: null,
-        entries: [
-          { index: logIndex(index), term: term(1), kind: 'command', payload: new Uint8Array([1]) },
-        ],
-      })
-      await stateStore.write([row], { index, term: 1, digest: digest.hex() })
-      const configuration = { configuration: configurationOf(['1', '2', '3']), index: logIndex(0) }
-      await maker.stored({ entries: 1, bytes, leaves: 0, configuration })
-      while (maker.isRunning) await new Promise((resolve) => setImmediate(resolve))
-    }
-    const latest = (): number | undefined => snapshotStore.latest()?.index
-
-    await apply(1, 1)
-    t.equal(latest(), 1, 'the first one')
-    await apply(2, 1024 * 1024)
-    await apply(3, 1020 * 1024)
-    t.equal(latest(), 1, 'less than a tenth since')
-    await apply(4, 8 * 1024)
-    t.equal(latest(), 4)
-    await maker.stop()
-  },
-)
 
 await t.test('what was applied in earlier lives of the process counts', async (t) => {
   const saved: number[] = []
@@ -268,14 +232,13 @@ await t.test('a large state is saved as its changes, if these lead to its digest
   const write = async (
     key: string,
     value: Uint8Array | null,
-    { entries = 1, level = 15, isListLost = false } = {},
+    { entries = 1, isListLost = false } = {},
   ) => {
     const stateStore = await openLevelStateStore(directory)
     const { maker } = await setup({
       stateStore,
       logStore,
       snapshotStore,
-      featureLevel: () => level,
     })
     index = logIndex(index + 1)
     await logStore.write({
@@ -320,5 +283,4 @@ await t.test('a large state is saved as its changes, if these lead to its digest
   ])
   t.equal(await write('c', Uint8Array.of(1), { isListLost: true }), undefined, 'one is unknown')
   t.equal(await write('c', Uint8Array.of(2)), 6)
-  t.equal(await write('c', Uint8Array.of(3), { level: 14 }), undefined, 'a downgrade is possible')
 })

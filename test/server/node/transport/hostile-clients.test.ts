@@ -7,6 +7,7 @@ import type {
   PeersOptions,
   TransportTiming,
 } from '../../../../src/server/node/transport/options.js'
+import { ownRun } from '../../../../src/server/node/transport/one-identity.js'
 import {
   exchangePath,
   encodeFrame,
@@ -69,10 +70,11 @@ function helloOf(stolen: PeersOptions): Frame {
     hello: {
       ...stolen,
       protocolMin: 1,
-      protocolMax: 1,
-      featureLevelMax: 1,
+      protocolMax: 5,
+      featureLevelMax: 18,
       peerAddress: '',
       pageUrl: '',
+      run: ownRun.next(),
     },
   }
 }

@@ -74,7 +74,7 @@ export async function group(count: number): Promise<PeersOptions[]> {
       clusterId,
       nodeId: place.id,
       incarnation: place.incarnation,
-      featureLevelMax: 3,
+      featureLevelMax: 18,
       clientAddress: `${place.id}.example:7200`,
       pageUrl: `https://ops.example/${place.id}/`,
       build: { version: '1.2.3', commit: `of-${place.id}` },

@@ -81,7 +81,7 @@ await t.test('a drain is one frame; what it says and who says it arrive whole', 
     incarnation: second.incarnation,
     protocolMin: 1,
     protocolMax: 5,
-    featureLevelMax: 3,
+    featureLevelMax: 18,
     clientAddress: second.clientAddress,
     peerAddress: '',
     pageUrl: 'https://ops.example/node-2/',
@@ -125,19 +125,22 @@ await t.test('a drain is one frame; what it says and who says it arrive whole', 
   t.match(link.comesFrom, /^127\./, 'where it comes from, which need not be where it is found')
 })
 
-await t.test('an older build is not asked for what it does not know', async (t) => {
+await t.test('a peer older than 0.6 is refused both ways, in one line of the log', async (t) => {
   const [first, second] = await pairOf()
-  const a = await startPeers(t, first)
-  const b = await startPeers(t, { ...second, featureLevelMax: 2 })
-  await a.seen.until(() => a.seen.hellos.has('node-2'))
-  a.peers.sendFrame('node-2', { kind: 'cosignRequest', size: 1 })
-  a.peers.sendFrame('node-2', { kind: 'statement', envelope: stamped, detached: [] })
-  a.peers.sendReports('node-2', { envelopes: [stamped], missed: [] })
-  a.peers.sendFrame('node-2', { kind: 'stampRequest', id: 1, lastIndex: 0 })
-  await b.seen.until(() => b.seen.stampRequests.length === 1)
-  t.same(b.seen.cosignRequests, [])
-  t.same(b.seen.reports, [])
-  t.same(b.seen.statements, [])
+  const lines: string[] = []
+  const log = pino({ level: 'warn' }, { write: (line) => lines.push(line) })
+  const old = await startPeers(t, { ...second, featureLevelMax: 17 })
+  const a = await startPeers(t, { ...first, log })
+  const advice = /"node-2" runs a version older than 0\.6.* Stop all nodes, upgrade them, and start/
+  await eventually(() => a.peers.counters().hellosRefused >= 3)
+  await eventually(() => [a, old].every(({ peers }) => at(peers.links(), 0).lastError !== null))
+  for (const { peers } of [a, old])
+    t.match(at(peers.links(), 0), { connected: false, lastError: advice })
+  t.match(JSON.parse(lines.join()), { peer: 'node-2', code: 'PEER_REFUSED', msg: advice })
+
+  await old.peers.stop()
+  const upgraded = await startPeers(t, { ...second, featureLevelMax: 18 })
+  for (const { seen } of [a, upgraded]) await seen.until(() => seen.hellos.size === 1)
 })
 
 await t.test('a connected peer hears which notices were delivered', async (t) => {
@@ -152,20 +155,20 @@ await t.test('a connected peer hears which notices were delivered', async (t) =>
   t.strictSame(b.seen.delivered, [{ from: 'node-1', keys: ['k'] }])
 })
 
-await t.test('reports of units go to builds that know them', async (t) => {
+await t.test('reports of units reach a peer', async (t) => {
   const [first, second] = await pairOf()
-  const a = await startPeers(t, { ...first, featureLevelMax: 13 })
-  const b = await startPeers(t, { ...second, featureLevelMax: 13 })
+  const a = await startPeers(t, first)
+  const b = await startPeers(t, second)
   await a.seen.until(() => a.seen.hellos.has('node-2'))
   t.ok(a.peers.sendReports('node-2', { envelopes: [stamped], missed: [] }))
   await b.seen.until(() => b.seen.reports.length === 1)
   t.strictSame(b.seen.reports, [{ from: 'node-1', envelopes: [stamped] }])
 })
 
-await t.test('what a service has signed goes to builds that know what to do with it', async (t) => {
+await t.test('what a service has signed reaches a peer', async (t) => {
   const [first, second] = await pairOf()
-  const a = await startPeers(t, { ...first, featureLevelMax: 6 })
-  const b = await startPeers(t, { ...second, featureLevelMax: 6 })
+  const a = await startPeers(t, first)
+  const b = await startPeers(t, second)
   await a.seen.until(() => a.seen.hellos.has('node-2'))
   const statement = { envelope: stamped, detached: [new Uint8Array([1]), new Uint8Array([2, 3])] }
   a.peers.sendFrame('node-2', { kind: 'statement', ...statement })

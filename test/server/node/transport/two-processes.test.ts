@@ -9,8 +9,6 @@ const run = (id: string, attempt: number, startedMs = 0) => ({ id, attempt, star
 
 await t.test('one process that dials again is no copy', (t) => {
   t.ok(isSameProcess(run('a', 1), run('a', 2)), 'after a cut of the network')
-  t.ok(isSameProcess(null, run('a', 1)), 'an older build does not say who speaks')
-  t.ok(isSameProcess(run('a', 1), null))
   t.notOk(isSameProcess(run('a', 1), run('b', 1)))
   t.notOk(isSameProcess(run('a', 2), run('a', 2)), 'a machine that was copied while it ran')
   t.end()
