@@ -38,7 +38,7 @@ export function commonFolderOf(reads: readonly string[]): string {
   return folder
 }
 
-/** What one list or watch asks for. A node that does not know `within` sends all of `prefix`, and the client leaves out the rest. */
+/** What one list or watch asks for. */
 export interface Range {
   readonly prefix: string
   /** Narrows it to these prefixes under it. */

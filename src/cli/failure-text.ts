@@ -105,7 +105,6 @@ const hiddenDetails: ReadonlySet<string> = new Set([
   'adoption',
   // These let a program tell apart failures with one code. The message and its advice say the same.
   'missingOption',
-  'unsupportedCall',
   'texts',
   'isPrivate',
   'isRedacted',

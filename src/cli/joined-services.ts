@@ -17,7 +17,7 @@ export interface CachedScope {
   readonly prefixes: readonly string[]
   /** Those that `exec` reads unless it is given others. Absent unless the service shares values. */
   readonly defaultPrefixes?: readonly string[]
-  /** The one that `exec` reads without them. Version 0.3 reads and writes only this field. */
+  /** The one that `exec` reads without them. */
   readonly prefix: string | undefined
   /** Prefixes that have left the scope. A command that still names one goes on working, with a warning. */
   readonly former: readonly string[]

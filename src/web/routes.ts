@@ -53,11 +53,7 @@ function routeIn(hash: string): Route {
   const [path = '', search = ''] = hash.replace(/^#?\/?/, '').split('?', 2)
   const query = Object.fromEntries(new URLSearchParams(search))
   const [first = '', id, more] = path.replace(/\/$/, '').split('/')
-  // Up to version 0.4, the links to a time that people have shared had no path.
-  const home = ['at', 'from', 'range', 'signal'].some((name) => name in query)
-    ? 'timeline'
-    : 'overview'
-  const list = first === '' ? home : listViews.find((view) => view === first)
+  const list = first === '' ? 'overview' : listViews.find((view) => view === first)
   const item = items.get(first)
   if (id === undefined && list !== undefined) return { view: list, query }
   if (id !== undefined && id !== '' && more === undefined && item !== undefined) {

@@ -64,7 +64,7 @@ const vitalsReport = message(
     /** The id of the receiver's latest report (0 before the first), and how long ago it arrived. */
     answeredId: uint64,
     heldMs: uint64,
-    /** The sender's wall time since the epoch; null from older builds. */
+    /** The sender's wall time since the epoch. */
     wallMs: measuredMs,
     vitals: joined(
       message(
@@ -116,7 +116,7 @@ const startIfKnown = custom<
 const diskReport = message(
   () => peer.Stand,
   {
-    /** The time and write count at the start of the sender's process; absent from older builds. */
+    /** The time and write count at the start of the sender's process. */
     start: joined(startIfKnown),
     /** Counts writes. It decreases only if the disk was set back to an older copy. */
     writes: uint64,
@@ -137,7 +137,7 @@ const cosignature = message(
     root: exactBytes(32),
     /** Timestamp and signature: the part of a C2SP cosignature after the key id. */
     signature: exactBytes(72),
-    /** The checkpoint's signature by the log key; null from older builds. */
+    /** The checkpoint's signature by the log key. */
     logSignature: orNull(exactBytes(64)),
   },
   'cosignature',

@@ -1,26 +1,9 @@
-/** The texts here are written out as nodes of 0.4 send them, so a test fails if their rows are edited. */
+/** The texts here are written out as they are recorded, so a test fails if their rows are edited. */
 import t from 'tap'
 import { refusal } from '../../src/base/errors.js'
 import { formText } from '../../src/base/refusals/approval-texts.js'
 import { blockedText } from '../../src/base/refusals/machine-texts.js'
-import {
-  fieldWithFault,
-  readRollbackCode,
-  readText,
-  renameField,
-} from '../../src/base/refusals/read-texts.js'
-
-await t.test('a closed rollback of an older node gets its code', (t) => {
-  const command = 'countersign rollback 0123abcd --propose'
-  const texts = [
-    'A freeze covers a path of the change.',
-    `Change 4567abcd is active and depends on this one. Roll that back first, or have the rollback approved: ${command}`,
-    `More than 64 changes have depended on this one, so have the rollback approved: ${command}`,
-    `The change took effect before the cluster was restored, so undoing it needs new approvals: ${command}`,
-  ]
-  t.strictSame(texts.map(readRollbackCode), ['FROZEN', 'DEPENDED_ON', 'DEPENDED_ON', undefined])
-  t.end()
-})
+import { fieldWithFault, readText, renameField } from '../../src/base/refusals/read-texts.js'
 
 await t.test('a recorded text gives its fields, and one that only quotes it does not', (t) => {
   const { restoresUnratified, noFurtherStage } = blockedText.templates

@@ -5,6 +5,7 @@
 import type { ReceiptOptions } from '../../src/server/node/ports/reading.js'
 import type { Audience } from '../../src/domain/queries/values/watch.js'
 import type { Command, CommandResult } from '../../src/core/state-machine/index.js'
+import { prefixesIn } from '../../src/base/prefixes.js'
 import { CountersignError } from '../../src/base/errors.js'
 import { logIndex, term } from '../../src/core/raft/index.js'
 import { verifyStrict, type Json } from '../../src/core/signing/index.js'
@@ -24,7 +25,7 @@ import { refuseLost } from '../../src/server/node/engine/reads.js'
 import { StateMachineHarness, type HarnessOptions } from './state-machine/harness.js'
 
 interface Watcher {
-  readonly prefix: string
+  readonly prefixes: readonly string[]
   readonly reader: Audience | undefined
   readonly next: (batch: WatchBatch) => void
   delivered: number
@@ -109,7 +110,7 @@ export class FakeCluster {
       })
     }
     const watcher = {
-      prefix: request.prefix,
+      prefixes: prefixesIn(request),
       reader: request.everyStage === true ? ('every-stage' as const) : request.reader,
       next,
       delivered: after,
@@ -132,8 +133,8 @@ export class FakeCluster {
   }
 
   #catchUp(watcher: Watcher): void {
-    const { prefix, reader, delivered } = watcher
-    for (const batch of this.harness.machine.writtenSince(delivered, prefix, reader)) {
+    const { prefixes, reader, delivered } = watcher
+    for (const batch of this.harness.machine.writtenSince(delivered, prefixes, reader)) {
       if (!this.#watchers.has(watcher)) return
       watcher.next(batch)
     }

@@ -53,7 +53,7 @@ await t.test('the cluster view says when the nodes run different builds', async 
   const { page } = await pageHarness(t, { node, view: '/nodes' })
   await page.getByText('The nodes run different builds.').waitFor()
   t.equal(await page.getByText('node-2: 0.5.0, commit abc').count(), 1)
-  t.equal(await page.getByText('node-3: a version before 0.4').count(), 1)
+  t.equal(await page.getByText('node-3: an unknown version').count(), 1)
   t.strictSame(await faultsOf(page), [])
 })
 

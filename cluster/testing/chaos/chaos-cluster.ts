@@ -5,7 +5,6 @@ import path from 'node:path'
 import {
   launch,
   type NodeProcess,
-  type OtherBuild,
   type RunningCluster,
 } from '../../../src/tasks/provisioning/launcher/index.js'
 import { runProgram } from '../harness/program.js'

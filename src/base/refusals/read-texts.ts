@@ -2,10 +2,8 @@
  * The only code that reads a refusal's sentence. A recorded refusal can never get a finer code or another detail, because
  * both are hashed into the log. But its text is frozen too, so its row in the tables beside this file identifies it.
  */
-import type { ErrorCode } from '../error-table.js'
 import type { ErrorDetails, Refusal } from '../errors.js'
 import { placeholder } from './define-texts.js'
-import { blockedText, machineText } from './machine-texts.js'
 
 type Fields = Readonly<Partial<Record<string, string>>>
 
@@ -88,16 +86,9 @@ export function readMissingApprovals(message: string): MissingApprovals | undefi
   return { byGroup, least }
 }
 
-/** A node of 0.4 sends no code with a closed rollback. This finds those codes that clients act on. */
-export function readRollbackCode(why: string): ErrorCode | undefined {
-  if (why === machineText.frozen) return 'FROZEN'
-  const { dependedOn, tooManyDependents } = blockedText.templates
-  return isText(dependedOn, why) || isText(tooManyDependents, why) ? 'DEPENDED_ON' : undefined
-}
-
 /**
  * Reports whether a change has no receipt for a reader, because it also writes a path that the reader may not read.
- * Nodes of all versions begin the `finding` of UNPROVEN with the code of its cause.
+ * Nodes begin the `finding` of UNPROVEN with the code of its cause.
  */
 export function isReceiptRestricted({ details }: { readonly details: ErrorDetails }): boolean {
   return /^(TOKEN_NEEDED|NOT_A_READER):/.test(String(details['finding']))

@@ -24,12 +24,8 @@ export async function reportBackup(session: Session, report: BackupReport): Prom
     return answers.length - errors.length
   } catch (thrown) {
     if (!(thrown instanceof CountersignError)) throw thrown
-    const why =
-      thrown.code === 'MALFORMED_REQUEST'
-        ? 'That needs nodes of version 0.4 or later.'
-        : thrown.message
     session.output.warn(
-      `no node has recorded this run, so \`status\` does not show it. ${escapeLine(why)}`,
+      `no node has recorded this run, so \`status\` does not show it. ${escapeLine(thrown.message)}`,
     )
     return 0
   }

@@ -75,7 +75,7 @@ async function checkOne(
   const comment = word === 'reject' ? { comment: 'preview' } : {}
   const [message] = compose(word, { ...input, ...comment })
   const preview = await previewMessage(client, message, signer)
-  if (preview?.result.kind !== 'refused') return null
+  if (preview.result.kind !== 'refused') return null
   const error = CountersignError.fromRefusal(preview.result.refusal)
   return error.code === 'NOT_OPEN' ? explainClosed(word, found, error) : error
 }

@@ -26,7 +26,7 @@ export async function emptyMappingLines(
     const content = (await client.get(path, { reader: 'tree' }).catch(ignoreFailure))?.value.content
     if (content?.kind !== 'value' || !isEmptyMapping(content.value)) return []
     return [
-      `warning: ${path} is stored as an empty mapping. A schema of its folder, or a reader older than version 0.5, refuses a setting beneath it. To replace it, add --delete ${shellWord(path)}`,
+      `warning: ${path} is stored as an empty mapping. A schema of its folder refuses a setting beneath it. To replace it, add --delete ${shellWord(path)}`,
     ]
   })
   return lines.flat()

@@ -235,7 +235,7 @@ type WaitingRequest = Omit<JoinRequestRow, 'signed'> & {
 /** The requests that one change adds. */
 type RequestGroup = readonly WaitingRequest[]
 
-/** A node that does not answer, or has an older version, leaves the list empty. */
+/** A node that does not answer leaves the list empty. */
 async function waitingRequests(session: Session, person: string): Promise<readonly RequestGroup[]> {
   const client = await session.client()
   const rows = await client.mailbox

@@ -21,7 +21,7 @@ import { titleOf } from '../../client/api/index.js'
 import {
   composeRoutine,
   isChoice,
-  needPreview,
+  askPreview,
   refusalOfSecrets,
   signedReason,
   tierIn,
@@ -71,7 +71,7 @@ export function define(command: Command, open: OpenSession): void {
         remarks,
       } = await composeRoutine(client, request, author)
       const composed = await verifiedSheet(session, claimed)
-      const { value: answer, revision } = await needPreview(client, message, signer)
+      const { value: answer, revision } = await askPreview(client, message, signer)
       const preview =
         refusal === null
           ? { ...answer, result: timelyResult(answer) }

@@ -72,8 +72,8 @@ export async function proposeAfterRewrites(
   const [author, { signer }] = [await ratingAuthor(session), await session.signer()]
   const compose = (earlier: readonly Hex16[] = []): Promise<ComposedChange> =>
     composeChange(client, afterRewrites(request, earlier), author)
-  const { result } = (await previewMessage(client, (await compose()).message, signer)) ?? {}
-  const places = result?.kind === 'refused' ? placesToRewrite(result.refusal) : []
+  const { result } = await previewMessage(client, (await compose()).message, signer)
+  const places = result.kind === 'refused' ? placesToRewrite(result.refusal) : []
   if (places.length === 0) return proposeChange(session, compose)
   return proposePlan(session, rewriteBefore(request), await planFor(places), compose)
 }
@@ -115,8 +115,8 @@ async function composeRewrite(
   const isAsked = (request.stages ?? request.rollback ?? request.emergency) !== undefined
   const mayBePlain = !isAsked && (isExempt || usual.message.body.stages === undefined)
   const tried = mayBePlain ? await composeChange(client, plain, author) : usual
-  const { result } = (await previewMessage(client, tried.message, signer)) ?? {}
-  if (result?.kind !== 'refused') return tried
+  const { result } = await previewMessage(client, tried.message, signer)
+  if (result.kind !== 'refused') return tried
   if (result.refusal.code !== 'NOT_PROMOTED' || hasExemption) return usual
   throw withAdvice(
     CountersignError.fromRefusal(result.refusal),

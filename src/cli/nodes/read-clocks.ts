@@ -31,8 +31,7 @@ export async function readClocks(client: CountersignClient, eachNodeMs: number):
   const majority = Math.floor(voters.length / 2) + 1
   if (byNode.size < majority) {
     const message = `Only ${byNode.size} of ${Math.max(1, voters.length)} nodes reported their clock. A majority is needed.`
-    const next =
-      'See `countersign status`. Nodes with an older version do not report their clock: upgrade them first.'
+    const next = 'See `countersign status`.'
     throw failure('NO_QUORUM', message, next)
   }
   return {

@@ -201,11 +201,8 @@ function sendText(terms: Terms): string {
   if (isForHuman(terms)) return `Send ${id} the line, or the link for a passkey. Send it privately.`
   if (adds === 'node')
     return "Run the line on the node's machine, with its name or address as HOST."
-  if (addsOnlyTrialKey(terms))
-    return `Run the line with the folder of ${id}, and with version 0.4 or newer. Send it privately.`
+  if (addsOnlyTrialKey(terms)) return `Run the line with the folder of ${id}. Send it privately.`
   const text = `Run the line where ${id} will run. Send it privately.`
-  if (addsScopedService(terms) && program?.scope?.length !== 1)
-    return `${text} Several prefixes need version 0.5 or newer, there and on the nodes.`
   if (program?.kind === 'agent') {
     return `${text} For a pipeline, run it in the repository and add --dir deploy/countersign.`
   }

@@ -12,7 +12,6 @@ interface ListedRow {
   /** Already escaped. */
   readonly cells: readonly string[]
   readonly title: string
-  /** An older node sends none. */
   readonly difference?: string | undefined
 }
 

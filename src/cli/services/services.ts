@@ -1,5 +1,4 @@
 import type { Command } from 'commander'
-import { CountersignError } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
 import type { OpenSession } from '../command-module.js'
 import { listLines, listNotes } from './list-lines.js'
@@ -32,14 +31,14 @@ export function define(command: Command, open: OpenSession): void {
       const client = await session.client()
       const local = options.local === true
       if (name === undefined) {
-        const { value, revision } = await client.listServices({ local }).catch(explainOlderNode)
+        const { value, revision } = await client.listServices({ local })
         const list = { ...value, services: value.services.map(maskPositions) }
         output.result({ ...list, revision }, () => listLines(list, output, environment.wallMs()))
         output.note(listNotes(value))
         return
       }
       const query = { name, unit: options.unit ?? '', local }
-      const { value, revision } = await client.getService(query).catch(explainOlderNode)
+      const { value, revision } = await client.getService(query)
       const service = {
         ...maskPositions(value),
         differences: value.differences.map(maskDifference),
@@ -52,14 +51,4 @@ export function define(command: Command, open: OpenSession): void {
       )
       output.note(serviceNotes(service))
     })
-}
-
-function explainOlderNode(thrown: unknown): never {
-  const { code, details } = CountersignError.from(thrown)
-  if (details['unsupportedCall'] !== true) throw thrown
-  const next = 'Upgrade the nodes, or ask an upgraded one with --address and --local.'
-  throw new CountersignError(code, 'Only a node of version 0.4 or later can show services.', {
-    cause: thrown,
-    details: { next },
-  })
 }

@@ -86,7 +86,6 @@ export function failureOf(error: ServiceError, address: string): Failure {
         'MALFORMED_REQUEST',
         `${address} does not support this call: ${detail}`,
         error,
-        { unsupportedCall: true },
       )
     case status.INTERNAL:
     case status.UNKNOWN:

@@ -182,7 +182,6 @@ export function openClient(options: ConnectOptions): OpenedClient {
         receiptSet ??= inflateSet(page).receiptSet
         return { items: page.entries, revision: page.revision, next: page.next }
       })
-      // An older node sends all of the prefix.
       const value = from.within ? watchedIn(range, list.value) : list.value
       return { ...list, value, ...(receiptSet && { receiptSet }) }
     },
@@ -272,19 +271,13 @@ export function openClient(options: ConnectOptions): OpenedClient {
 
     async listStanding({ endsUnder, ...readOptions } = {}) {
       const request = { local: readOptions.local ?? false, ...(endsUnder && { endsUnder }) }
-      try {
-        const { revision, ends, ...value } = await read(
-          changesMethods.listStanding,
-          request,
-          readOptions,
-        )
-        value.approvals.forEach(checkDocument)
-        return { value: ends.length === 0 ? value : { ...value, ends }, revision }
-      } catch (thrown) {
-        // A cluster cannot have any while one of its nodes lacks this call.
-        if (CountersignError.from(thrown).code !== 'MALFORMED_REQUEST') throw thrown
-        return { value: { approvals: [], temporary: [] }, revision: 0 }
-      }
+      const { revision, ends, ...value } = await read(
+        changesMethods.listStanding,
+        request,
+        readOptions,
+      )
+      value.approvals.forEach(checkDocument)
+      return { value: ends.length === 0 ? value : { ...value, ends }, revision }
     },
 
     listIncidents: (query = {}) =>
@@ -423,14 +416,8 @@ export function openClient(options: ConnectOptions): OpenedClient {
   // A verifying client returns no value that it has not proven itself.
   if (proofs === null) Object.assign(client, withPrefetch({ ...client }, getReview))
 
-  async function getReview({ asker = '', ...query }: ReviewQuery): Promise<Review | undefined> {
-    const how = { target: 'leader', isWrite: false } as const
-    try {
-      return await call(changesMethods.getReview, { ...query, asker }, how)
-    } catch (thrown) {
-      if (CountersignError.from(thrown).details['unsupportedCall'] === true) return undefined
-      throw thrown
-    }
+  function getReview({ asker = '', ...query }: ReviewQuery): Promise<Review> {
+    return call(changesMethods.getReview, { ...query, asker }, { target: 'leader', isWrite: false })
   }
 
   const warm: OpenedClient['warm'] = () => {

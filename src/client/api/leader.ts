@@ -178,7 +178,7 @@ function isAddress(text: string): boolean {
 const silentAfterMs = 100
 /** The same limit for the first call to a node, which also has to connect. */
 const firstSilentAfterMs = 500
-/** Interval between probes. A node holds a probe for this long; older builds answer at once. */
+/** Interval between probes. A node holds a probe for this long. */
 const probeIntervalMs = 250
 const probeDeadlineMs = 1000
 /** Probes to wait before following a hint to an unconfigured address, which may be an alias of the silent node. */

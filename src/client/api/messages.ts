@@ -417,7 +417,7 @@ export function sign<Body extends { readonly keyId: Hex32 }>(
 
 /**
  * Signs for `preview` only. No node accepts the message for anything else, so it can be sent before its author has
- * confirmed it. Older nodes refuse it with BAD_SIGNATURE.
+ * confirmed it.
  */
 export function signForPreview<Body extends { readonly keyId: Hex32 }>(
   message: Composed<Body>,

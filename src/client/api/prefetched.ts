@@ -19,10 +19,9 @@ interface Answer {
   readonly give: () => unknown
 }
 
-/** `fetch` resolves to undefined if the node does not know the call. */
 export function withPrefetch(
   reads: Reads,
-  fetch: (query: ReviewQuery) => Promise<Review | undefined>,
+  fetch: (query: ReviewQuery) => Promise<Review>,
 ): Reads & Required<Pick<CountersignClient, 'prefetchReview'>> {
   const answers = new Set<Answer>()
 
@@ -48,8 +47,7 @@ export function withPrefetch(
     listChanges: (query) => take('listChanges', '', query, () => reads.listChanges(query)),
     receipt: (id, options) => take('receipt', id, options, () => reads.receipt(id, options)),
     async prefetchReview(query) {
-      const review = await fetch(query)
-      const added = review === undefined ? [] : answersIn(review, query)
+      const added = answersIn(await fetch(query), query)
       for (const answer of added) answers.add(answer)
       return () => {
         for (const answer of added) answers.delete(answer)

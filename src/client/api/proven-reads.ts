@@ -26,7 +26,7 @@ const rewriteAdvice =
 /** `address` pins the read to one node. */
 export type ReadFrom = ConfigReadOptions & { readonly address?: string }
 
-/** The receipt of the first change. Those of the next few follow as files or as a set. An older node sends neither. */
+/** The receipt of the first change. Those of the next few follow as files or as a set. */
 interface SentReceipts {
   readonly receipt: Uint8Array
   readonly moreReceipts?: readonly Uint8Array[]

@@ -1,6 +1,6 @@
 /**
  * Gathers what `explainTrouble` needs, for `status` and the overview. It makes only ordinary reads in the person's name,
- * so it works with nodes of 0.4, and the nodes decide what the person may see. A failed read costs only its own part.
+ * so the nodes decide what the person may see. A failed read costs only its own part.
  */
 import type { Group, Hex16, Id, Ms, Person } from '../../core/approval/index.js'
 import { covers, withoutCovered } from '../../base/prefixes.js'

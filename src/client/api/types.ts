@@ -211,9 +211,9 @@ export interface ChangesQuery extends ReadOptions {
   /** Only changes that write this path or a path under it. */
   readonly prefix?: string
   readonly author?: string
-  /** Only changes whose id begins with these 4 to 32 hex digits. Older nodes ignore this filter. */
+  /** Only changes whose id begins with these 4 to 32 hex digits. */
   readonly idPrefix?: string
-  /** Fills `difference` in each row. Older nodes leave it out. */
+  /** Fills `difference` in each row. */
   readonly withDifference?: boolean
   /** The most changes to return. Default: all. */
   readonly limit?: number
@@ -246,7 +246,7 @@ export interface WatchOptions {
   readonly reader?: Reader
   /**
    * For a cache that serves other readers: a staged change arrives at its activation, and again with each later step of
-   * its rollout, whomever that reaches. An older node or edge sends only the last stage.
+   * its rollout, whomever that reaches.
    */
   readonly everyStage?: boolean
   readonly signal?: AbortSignal
@@ -281,6 +281,8 @@ export type WatchEvent =
       readonly revision: Revision
       /** An error code, if the node or edge knows that later changes may be missing. */
       readonly stale?: string
+      /** True once all that the watch had missed was sent. Only the watch of a replica or an edge has it. */
+      readonly caughtUp?: boolean
     }
   /**
    * The stream broke, or the node's data did not verify (UNPROVEN). The watch continues with another node by itself.
@@ -353,15 +355,15 @@ export interface CountersignClient {
   listWaiting(
     query: ReadOptions & { readonly person: string; readonly limit?: number },
   ): Promise<Read<WaitingFor>>
-  /** The standing approvals with their state, and the temporary changes. A node of 0.3 or earlier has none. */
+  /** The standing approvals with their state, and the temporary changes. */
   listStanding(
     options?: ReadOptions & {
-      /** Asks only for `ends`: the earlier writes that will return under this prefix. Nodes before 0.5 name none. */
+      /** Asks only for `ends`: the earlier writes that will return under this prefix. */
       readonly endsUnder?: string
     },
   ): Promise<Read<StandingList & { readonly ends?: readonly PendingEnd[] }>>
 
-  /** Each service in each environment, trouble first. A node of 0.3 or earlier rejects with MALFORMED_REQUEST. */
+  /** Each service in each environment, trouble first. */
   listServices(options?: ReadOptions): Promise<Read<ServiceList>>
   /** One service with its units. Rejects with UNKNOWN_SERVICE. */
   getService(query: ServiceQuery & ReadOptions): Promise<Read<ServiceDetail>>
@@ -370,7 +372,7 @@ export interface CountersignClient {
   listIncidents(
     query?: ReadOptions & { readonly limit?: number },
   ): Promise<Read<readonly IncidentSummary[]>>
-  /** One page of what took effect, the latest first. A node of 0.3 or earlier rejects with MALFORMED_REQUEST. */
+  /** One page of what took effect, the latest first. */
   timeline(query: ReadOptions & TimelinePageQuery): Promise<Read<TimelinePage>>
   /** Rejects with UNKNOWN_INCIDENT if the change was neither blamed nor rolled back. */
   getIncident(changeId: Hex16, options?: ReadOptions): Promise<Read<IncidentView>>
@@ -429,7 +431,7 @@ export interface CountersignClient {
   notAfter(): Promise<Ms>
   /** Returns the status of the node at `address`, or of the first node that answers. Needs no leader. */
   status(address?: string, options?: CallOptions): Promise<StatusView>
-  /** Tells one node how a backup went. A node of 0.3 or earlier rejects with MALFORMED_REQUEST. */
+  /** Tells one node how a backup went. */
   reportBackup(
     address: string,
     report: BackupReport & { readonly token: string },
@@ -477,7 +479,7 @@ export interface CountersignClient {
   connectToAll?(): void
   /**
    * Fetches in one call what a review of this change reads. The next such call of `listChanges`, `getChange`, `get` and
-   * `receipt` is answered from that, until the returned function is called. With older nodes it fetches nothing.
+   * `receipt` is answered from that, until the returned function is called.
    */
   prefetchReview?(query: ReviewQuery): Promise<() => void>
 

@@ -20,7 +20,6 @@ import { Skipping, type SkippingOptions } from './skipping.js'
 import type { Snapshot, WatchEvent } from './types.js'
 import { ProvenCursor, type Cursor } from './proven-cursor.js'
 import { inflateReceipt } from './inflate.js'
-import { narrowTo } from './narrow-watch.js'
 
 const method = configMethods.watch
 
@@ -264,7 +263,6 @@ async function* messages(
   signal.addEventListener('abort', cancel, { once: true })
   // The caller may have given up while the address was chosen.
   if (signal.aborted) cancel()
-  const narrow = narrowTo(plan)
   try {
     for await (const bytes of withSilence(call, plan.silenceMs)) {
       if (signal.aborted) return
@@ -274,7 +272,7 @@ async function* messages(
         plan.onMembers?.(membersDigest)
         // The events of the client's own watch keep their released fields.
         yield plan.skips === undefined ? progress : { ...progress, ...definedFields({ caughtUp }) }
-      } else yield* narrow(message)
+      } else yield message
     }
   } catch (error) {
     if (error instanceof CountersignError) {

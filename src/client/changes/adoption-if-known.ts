@@ -5,8 +5,8 @@ import type { CountersignClient } from '../api/index.js'
 const deadlineMs = 2_000
 
 /**
- * Reads who runs a change, or the last write of a path. Returns undefined on any failure, because an older node or an
- * edge cannot say. With `mayWait`, the answer may take as long as any other.
+ * Reads who runs a change, or the last write of a path. Returns undefined on any failure, because an edge
+ * cannot say. With `mayWait`, the answer may take as long as any other.
  */
 export async function adoptionIfKnown(
   client: CountersignClient,

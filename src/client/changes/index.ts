@@ -73,7 +73,7 @@ export {
   requestOfRedaction,
 } from './redaction.js'
 export { requestOfUndoing, stagesAgainText } from './undo-rollback.js'
-export { needPreview, previewMessage, refuseUnchanged, refuseUntimely, tierIn } from './preview.js'
+export { askPreview, previewMessage, refuseUnchanged, refuseUntimely, tierIn } from './preview.js'
 export {
   changesAtOnce,
   findChangeId,

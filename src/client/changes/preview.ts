@@ -10,7 +10,7 @@ import {
 } from '../api/index.js'
 import { isSameWritten, timelyResult, type ShownDiff } from '../../domain/wording/review/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { badInput, failure } from '../../base/failures.js'
+import { badInput } from '../../base/failures.js'
 
 export function tierIn(json: Json): Tier | undefined {
   return readReport(json)?.tier
@@ -39,38 +39,19 @@ export function refuseUntimely(preview: Preview | undefined, isUnattended: boole
   throw CountersignError.fromRefusal({ ...result.refusal, details })
 }
 
-/**
- * Asks the nodes how they would answer a message, using a signature that is valid only for a preview. Returns undefined
- * if the nodes are too old to accept such a signature.
- */
 export async function previewMessage(
   client: CountersignClient,
   message: Composed<{ readonly keyId: string }>,
   signer: AsyncSigner,
-): Promise<Preview | undefined> {
-  const { value } = await askPreview(client, message, signer)
-  return isOfOlderNode(value) ? undefined : value
-}
-
-/** Like {@link previewMessage}, but throws if the nodes are too old. */
-export async function needPreview(
-  client: CountersignClient,
-  message: Composed<{ readonly keyId: string }>,
-  signer: AsyncSigner,
-): Promise<Read<Preview>> {
-  const read = await askPreview(client, message, signer)
-  if (!isOfOlderNode(read.value)) return read
-  throw failure(
-    'BAD_SIGNATURE',
-    'The leader runs an older version than this program.',
-    'Upgrade the nodes, or run `preview` with the version that they run.',
-  )
+): Promise<Preview> {
+  return (await askPreview(client, message, signer)).value
 }
 
 /** The risk analysis of thousands of values takes seconds, and may have to wait for another one. */
 const largePreviewMs = 60_000
 
-async function askPreview(
+/** Asks the nodes how they would answer a message, using a signature that is valid only for a preview. */
+export async function askPreview(
   client: CountersignClient,
   message: Composed<{ readonly keyId: string }>,
   signer: AsyncSigner,
@@ -78,10 +59,6 @@ async function askPreview(
   const isLarge = message.bytes.length > limits.bodyBytesMax
   const signed = await signAsync(message, signer, { forPreview: true })
   return client.preview(signed, isLarge ? { deadlineMs: largePreviewMs } : {})
-}
-
-function isOfOlderNode({ result }: Preview): boolean {
-  return result.kind === 'refused' && result.refusal.code === 'BAD_SIGNATURE'
 }
 
 export function unchangedPaths(diff: readonly ShownDiff[]): string[] {

@@ -13,23 +13,22 @@ export async function previewingAuthor(
 ): Promise<Author> {
   const { signer } = await access.signer()
   // A change is composed again after the prompt, and a hardware key should not need another touch for that.
-  const previews = new Map<string, Preview | undefined>()
-  async function ask(
-    message: Composed<ProposeBody>,
-    purpose: string,
-  ): Promise<Preview | undefined> {
+  const previews = new Map<string, Preview>()
+  async function ask(message: Composed<ProposeBody>, purpose: string): Promise<Preview> {
     const { base, standing = '', stages = [] } = message.body
     const key = canonicalText(asJson([purpose, base, standing, stages]))
-    if (previews.has(key)) return previews.get(key)
+    const known = previews.get(key)
+    if (known !== undefined) return known
     if (signer.description !== undefined) onTouch(purpose)
-    previews.set(key, await previewMessage(await access.client(), message, signer))
-    return previews.get(key)
+    const preview = await previewMessage(await access.client(), message, signer)
+    previews.set(key, preview)
+    return preview
   }
   return {
     ...(await access.author()),
-    rate: async (draft) => tierIn((await ask(draft, 'have the risk rated'))?.risk ?? null),
+    rate: async (draft) => tierIn((await ask(draft, 'have the risk rated')).risk),
     previewUse: (draft) => ask(draft, 'ask whether you may make this change'),
     isAccepted: async (draft) =>
-      (await ask(draft, 'ask whether it needs stages'))?.result.kind === 'accepted',
+      (await ask(draft, 'ask whether it needs stages')).result.kind === 'accepted',
   }
 }

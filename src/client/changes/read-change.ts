@@ -229,8 +229,7 @@ async function idsBeginning(
     idPrefix,
     ...(local === true && { local }),
   })
-  // Older nodes ignore `idPrefix` and list all changes.
-  return changes.map(({ changeId }) => changeId).filter((id) => id.startsWith(idPrefix))
+  return changes.map(({ changeId }) => changeId)
 }
 
 const isWhole = (id: string): boolean => id.length === 32

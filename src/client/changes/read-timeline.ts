@@ -6,7 +6,6 @@ import {
   restoreId,
   type Revision,
 } from '../../core/approval/index.js'
-import { CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
 import type {
   ChangeListed,
@@ -58,8 +57,7 @@ export async function readTimeline(source: Source, request: HistoryRequest): Pro
   let before = Number.MAX_SAFE_INTEGER
   let revision: Revision | undefined
   for (let sparse = 0; sparse < sparsePagesMax;) {
-    const page = await source.timeline({ ...request, limit, before }).catch(ignoreOlderNode)
-    if (page === undefined) break
+    const page = await source.timeline({ ...request, limit, before })
     const { events, changes, next } = page.value
     revision ??= page.revision
     pushAll(found.events, events)
@@ -80,15 +78,8 @@ export async function timeOfWrite(
   local: boolean,
 ): Promise<number> {
   if (modRevision !== epochStartIndex(modRevision)) return at
-  const page = await source
-    .timeline({ from: at, limit: 1, before: modRevision + 1, local })
-    .catch(ignoreOlderNode)
-  return page?.value.events.find(({ index }) => index === modRevision)?.at ?? at
-}
-
-function ignoreOlderNode(thrown: unknown): undefined {
-  if (CountersignError.from(thrown).code !== 'MALFORMED_REQUEST') throw thrown
-  return undefined
+  const page = await source.timeline({ from: at, limit: 1, before: modRevision + 1, local })
+  return page.value.events.find(({ index }) => index === modRevision)?.at ?? at
 }
 
 function cut(found: Found, { limit }: HistoryRequest): Omit<Timeline, 'revision'> {
@@ -98,7 +89,7 @@ function cut(found: Found, { limit }: HistoryRequest): Omit<Timeline, 'revision'
   return { events: events.slice(0, limit), changes, hasMore: events.length > limit }
 }
 
-/** Adds the events below the index `before`, with calls that nodes of every release answer. */
+/** Adds the events below the index `before`, from the changes under the prefix. */
 async function addFromChanges(
   source: Source,
   { prefix, from, limit, local }: HistoryRequest,

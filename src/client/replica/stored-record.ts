@@ -1,4 +1,4 @@
-/** The record of a unit as JSON. Releases 0.3 and 0.4 can start from it, and their files open as a record. */
+/** The record of a unit as JSON. The files of releases 0.3 and 0.4 open as a record too. */
 import { maxOf } from '../../base/lists.js'
 import type { Range } from '../../base/prefixes.js'
 import type { Json } from '../../core/signing/index.js'

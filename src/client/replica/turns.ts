@@ -159,7 +159,7 @@ function stateAfter(told: State, said: State, waitedMs: number): State {
   return waitedMs >= turnUnansweredMsMax ? 'unknown' : undefined
 }
 
-/** Returns undefined if another attempt may get an answer. An older node or edge never gives one. */
+/** Returns undefined if another attempt may get an answer. */
 function turnAfterError(thrown: unknown): Turn | undefined {
   const { retryable } = errorTable[CountersignError.from(thrown).code]
   return retryable ? undefined : { state: 'unknown', askAgainMs: askAgainMs.unanswered }

@@ -6,7 +6,7 @@ type Plain = Readonly<Record<string, Json>>
 
 export interface OlderFields {
   readonly revision: number
-  /** The latest values. Newer builds write those of the files here, so that an older one can start from them. */
+  /** The latest values. Since 0.5 they are those of the files. */
   readonly values: Plain
   /** The record. Older builds wrote it only if the agent reported or could go back, and without a verdict. */
   readonly accepted?: StoredRecord | null

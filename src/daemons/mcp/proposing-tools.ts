@@ -31,7 +31,7 @@ import {
   isChoice,
   earlierTierOf,
   isDrillFolder,
-  needPreview,
+  askPreview,
   prepareComment,
   previewMessage,
   readChange,
@@ -273,16 +273,16 @@ export function proposingTools(
   }
 
   async function rate(draft: Composed<ProposeBody>) {
-    return tierIn((await previewMessage(client, draft, signer))?.risk ?? null)
+    return tierIn((await previewMessage(client, draft, signer)).risk)
   }
 
   async function isAccepted(draft: Composed<ProposeBody>): Promise<boolean> {
-    return (await previewMessage(client, draft, signer))?.result.kind === 'accepted'
+    return (await previewMessage(client, draft, signer)).result.kind === 'accepted'
   }
 
   async function preview(given: ProposalArguments, caller: Caller): Promise<JsonObject> {
     const { message, reviewed, use, remarks } = await compose(given, caller)
-    const { value } = await needPreview(client, message, signer)
+    const { value } = await askPreview(client, message, signer)
     const { result, rules, explanation, risk } = value
     if (result.kind === 'refused') throw CountersignError.fromRefusal(result.refusal)
     refuseUntimely(value, false)
@@ -446,9 +446,8 @@ async function approvalsNaming(client: CountersignClient, person: string): Promi
 }
 
 async function unansweredChanges(client: CountersignClient, person: string): Promise<JsonObject[]> {
-  // An older node does not have this call.
-  const read = await client.listWaiting({ person }).catch(ignoring('MALFORMED_REQUEST'))
-  return (read?.value.changes ?? []).flatMap(({ needs, changeId, rejectedBy, askedBy }) =>
+  const read = await client.listWaiting({ person })
+  return read.value.changes.flatMap(({ needs, changeId, rejectedBy, askedBy }) =>
     needs === 'answer' ? [{ change: changeId, rejectedBy, askedBy }] : [],
   )
 }

@@ -30,7 +30,7 @@ export interface LinkVitals {
   readonly peer: string
   /** The round-trip time, excluding the time spent at the peer. Null without a recent measurement. */
   readonly roundTripMs: number | null
-  /** The round-trip time that this link usually has. Null if it was never measured, and from older builds. */
+  /** The round-trip time that this link usually has. Null if it was never measured. */
   readonly usualMs: number | null
   /** The time since the last message from the peer. */
   readonly silentMs: number

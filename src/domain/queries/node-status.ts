@@ -13,7 +13,7 @@ export interface StatusView {
   readonly clusterId: string
   readonly clusterName: string
   readonly version: string
-  /** The git commit of the node's build. Absent before version 0.4. */
+  /** The git commit of the node's build. */
   readonly commit?: string
   readonly ready: boolean
   readonly role: 'follower' | 'preCandidate' | 'candidate' | 'leader'
@@ -29,7 +29,7 @@ export interface StatusView {
   readonly stateDigest: string
   /** The time that the nodes have agreed on in the log, in ms since the Unix epoch. */
   readonly logTime: number
-  /** The node's wall time when it answered; absent from older builds. */
+  /** The node's wall time when it answered. */
   readonly wallTime?: number
   readonly featureLevel: number
   readonly voters: readonly string[]
@@ -57,7 +57,7 @@ export interface StatusView {
   readonly configurationCommitted: boolean
   /** True if this node was removed from the cluster. */
   readonly removed: boolean
-  /** Members that this node has no contact with; empty from older builds. */
+  /** Members that this node has no contact with. */
   readonly away: readonly string[]
   readonly diskStalled: boolean
   /** `state` completes a sentence that begins with the name. */
@@ -82,9 +82,9 @@ export interface StatusView {
   readonly unratified: readonly WaitingReview[]
   /** Staged changes that are rolling out, oldest first. */
   readonly rollouts: readonly RunningRollout[]
-  /** The health of the members, as this node sees it; empty from older builds. */
+  /** The health of the members, as this node sees it. */
   readonly health: readonly NodeHealthView[]
-  /** The clocks that this node knows, including its own; empty from older builds. */
+  /** The clocks that this node knows, including its own. */
   readonly clocks: readonly NodeClockView[]
   /** Names the wrong clock and the remedy; null if none is known to be wrong. */
   readonly clockProblem: string | null
@@ -92,11 +92,11 @@ export interface StatusView {
   readonly readers?: readonly ReaderFinding[]
   /** The incidents that are not over. Absent if there are none. */
   readonly ongoingIncidents?: readonly OngoingIncident[]
-  /** The disk, the backups and further warnings; absent from older builds. */
+  /** The disk, the backups and further warnings. */
   readonly maintenance?: MaintenanceView
   /** Null below the feature level that adds the audit log. */
   readonly auditLog: AuditLogStatusView | null
-  /** The certificates of this node, the CA, and the peers seen so far; empty from older builds. */
+  /** The certificates of this node, the CA, and the peers seen so far. */
   readonly certificates: readonly CertificateView[]
 }
 

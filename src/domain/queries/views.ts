@@ -459,7 +459,7 @@ export interface RollbackView {
   readonly state: 'none' | 'planned' | 'open' | 'closed'
   /** The reason: a keyword if `state` is `none`, a sentence if it is `closed`, and otherwise empty. */
   readonly why: string
-  /** The code of the refusal whose sentence is in `why`. A node of 0.4 sends none. */
+  /** The code of the refusal whose sentence is in `why`. */
   readonly code?: ErrorCode
   readonly steps: readonly RollbackStep[]
   /** The paths that the rollback leaves alone. */

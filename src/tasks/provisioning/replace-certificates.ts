@@ -19,7 +19,7 @@ export const askEveryMs = 500
 
 export type NodeCertificates = Pick<StatusView, 'nodeId' | 'certificates'>
 
-/** Returns null for a node of an older build, which does not report its CAs. */
+/** Returns null if the node reports no CA, which shows nothing either way. */
 export function trusts({ certificates }: NodeCertificates, authority: string): boolean | null {
   const known = certificates.filter(({ kind }) => kind === 'ca')
   return known.length === 0 ? null : known.some(({ fingerprint }) => fingerprint === authority)

@@ -348,8 +348,7 @@ export const change = message(() => v1.Change, {
   rulesDigest: text,
   rulesJson: as('rules', rules),
   riskDigest: text,
-  // An older node omits this field, and has no risk reports.
-  tier: custom(tierOrNone.toWire, (wire, name) => tierOrNone.fromWire(wire || 'none', name)),
+  tier: tierOrNone,
   reports: list(report),
   revisions: list(revision),
   decisions: list(decision),

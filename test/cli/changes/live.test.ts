@@ -67,7 +67,7 @@ await t.test('show and get say who runs it, and the value stays bare', async (t)
   }
 })
 
-await t.test('without reports, or from an older node, nothing is said of units', async (t) => {
+await t.test('without reports, or from an edge, nothing is said of units', async (t) => {
   for (const answer of [adoption(0), new CountersignError('MALFORMED_REQUEST', 'no such call')]) {
     const shown = await cs(`show ${id}`, answer)
     t.equal(shown.exit, 0)

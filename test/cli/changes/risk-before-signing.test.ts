@@ -121,23 +121,11 @@ await t.test('what the nodes would refuse is refused before anybody is asked', a
   t.match(ran.stderr, 'error AUTHOR_NOT_ALLOWED')
 })
 
-await t.test('nodes that are older, or cannot say, keep nobody from proposing', async (t) => {
-  const refusal = { code: 'BAD_SIGNATURE', message: '', details: {} } as const
-  const older: typeof lone = {
-    ...lone,
-    async preview(message) {
-      const { value, revision } = await lone.preview(message)
-      return { value: { ...value, result: { kind: 'refused', refusal } }, revision }
-    },
-  }
+await t.test('nodes that cannot say keep nobody from proposing', async (t) => {
   const silent: typeof lone = { ...lone, preview: () => Promise.reject(new Error('away')) }
-  for (const client of [older, silent]) {
-    const ran = await cs('propose --as alice --title z --set /prod/z=1', client)
-    t.same(ran.asked, ['Propose "z"? [y/N] '])
-    t.match(ran.stderr, 'Risk: no report yet.')
-  }
-  const preview = await cs('preview --as alice --title z --set /prod/z=1', older)
-  t.match(preview.stderr, 'The leader runs an older version than this program.')
+  const ran = await cs('propose --as alice --title z --set /prod/z=1', silent)
+  t.same(ran.asked, ['Propose "z"? [y/N] '])
+  t.match(ran.stderr, 'Risk: no report yet.')
 })
 
 await t.test(

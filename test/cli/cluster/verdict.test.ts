@@ -161,16 +161,19 @@ await t.test('what needs an operator soon is never called healthy', async (t) =>
   t.match(shown(having({ backups: [] })), /^The nodes work, but no scheduled backup.*\n {2}Run /)
 })
 
-await t.test('the newest report of a backup counts, and older nodes say nothing', async (t) => {
-  t.has(
-    evaluate(having({ backups: [backupAt(1)] }), { ...b, ...having({}) }, { ...b, nodeId: 'c' }),
-    {
-      state: 'healthy',
-      lastBackup: { by: 'job', ageMs: hour, isVerified: true },
-    },
-  )
-  t.equal(evaluate({}).lastBackup, undefined)
-})
+await t.test(
+  'the newest report of a backup counts, and a node without a record says nothing',
+  async (t) => {
+    t.has(
+      evaluate(having({ backups: [backupAt(1)] }), { ...b, ...having({}) }, { ...b, nodeId: 'c' }),
+      {
+        state: 'healthy',
+        lastBackup: { by: 'job', ageMs: hour, isVerified: true },
+      },
+    )
+    t.equal(evaluate({}).lastBackup, undefined)
+  },
+)
 
 await t.test('an edge degrades the cluster only with a key, and under its own name', async (t) => {
   const readersBy = (edge: { readonly person?: string }) => {

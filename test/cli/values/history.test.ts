@@ -1,6 +1,5 @@
 // @integration
 import t from 'tap'
-import { CountersignError } from '../../../src/base/errors.js'
 import { atOnce } from '../../../src/base/steps.js'
 import { timeText } from '../../../src/base/time-text.js'
 import type { CountersignClient } from '../../../src/client/api/index.js'
@@ -48,10 +47,6 @@ const terminal = await harnessTerminal(harness, t.testdir())
 const { client: current } = terminal
 const nodes: Readonly<Record<string, CountersignClient>> = {
   'a current node': current,
-  'an older node': {
-    ...current,
-    timeline: () => Promise.reject(new CountersignError('MALFORMED_REQUEST', 'Unknown call.')),
-  },
   'a node with a long history': {
     ...current,
     async timeline(query) {

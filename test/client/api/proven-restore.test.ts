@@ -69,10 +69,9 @@ await t.test('a restore ends the grant, and a proposed rollback takes its place'
     const harness = harnessOf(level)
     const changeId = harness.activated({ '/prod/new': 2 })
     harness.restore()
-    const { code, ...ofOlderNode } = harness.change(changeId).wayBack!
-    t.match(ofOlderNode, { state: 'closed', why: /restore/ })
-    t.equal(code, 'NO_GRANT')
-    t.notOk(isDependedOn(ofOlderNode), 'although its advice is the same')
+    const view = harness.change(changeId).wayBack!
+    t.match(view, { state: 'closed', code: 'NO_GRANT', why: /restore/ })
+    t.notOk(isDependedOn(view), 'although its advice is the same')
     t.match(
       harness.machine.check(harness.actionCommand('rollback', 'alice', changeId), verifyStrict),
       {

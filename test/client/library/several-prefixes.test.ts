@@ -1,4 +1,3 @@
-/** The test's node ignores the `within` of a watch, as release 0.4 does. The edge below it honours that field. */
 import t, { type Test } from 'tap'
 import type { Config, ConfigOptions } from '../../../src/client/library/index.js'
 import { encodeCanonical } from '../../../src/core/signing/index.js'
@@ -8,7 +7,7 @@ import { shopCluster, until, valuesOf } from '../replica/units.js'
 
 const prefix = ['/prod/shop/', '/prod/shared/']
 
-async function open(t: Test, upstream: 'an older node' | 'an edge') {
+async function open(t: Test, upstream: 'a node' | 'an edge') {
   const cluster = await shopCluster(t)
   cluster.write({ POOL: 10, 'mail/from': 'shop', 'mail/host': 'mx', '/prod/blog/POOL': 1 })
   let { addresses } = cluster
@@ -34,7 +33,7 @@ function seenAt(config: Config, name: string): Set<unknown> {
   return seen
 }
 
-for (const upstream of ['an older node', 'an edge'] as const) {
+for (const upstream of ['a node', 'an edge'] as const) {
   await t.test(`from ${upstream}, a value moves to the shared prefix in one step`, async (t) => {
     const cluster = await open(t, upstream)
     const unit = await cluster.start()
@@ -88,7 +87,7 @@ await t.test('a unit goes on from its cache, and starts from it alone', async (t
 })
 
 await t.test('the deletion of a shared value that the service needs is held back', async (t) => {
-  const cluster = await open(t, 'an older node')
+  const cluster = await open(t, 'a node')
   cluster.write({ '/prod/shared/ZONE': 'eu' })
   cluster.write({ '/prod/shared/ZONE': undefined })
   const { config } = await cluster.start({ validate: (values) => values.get('ZONE') })
@@ -98,7 +97,7 @@ await t.test('the deletion of a shared value that the service needs is held back
 await t.test(
   'a service does not start with only the shared values, unless it has no others',
   async (t) => {
-    const cluster = await open(t, 'an older node')
+    const cluster = await open(t, 'a node')
     cluster.write({ '/prod/shared/ZONE': 'eu' })
     cluster.write({ '/prod/new/ZONE': 'us', '/prod/new/POOL': 1 })
     await t.rejects(cluster.start({ prefix: ['/prod/new/', '/prod/shared/'] }), /one name from two/)
@@ -114,13 +113,13 @@ await t.test(
 )
 
 await t.test('prefixes that overlap are refused', async (t) => {
-  const cluster = await open(t, 'an older node')
+  const cluster = await open(t, 'a node')
   await t.rejects(cluster.start({ prefix: ['/prod/shop/', '/prod/'] }), /overlap/)
   await t.rejects(cluster.start({ prefix: [] }), { code: 'INPUT_INVALID' })
 })
 
 await t.test('a list pages through several prefixes', async (t) => {
-  const cluster = await open(t, 'an older node')
+  const cluster = await open(t, 'a node')
   for (let part = 0; part < 12; part += 1) {
     const folder = prefix[part % 2] ?? ''
     cluster.write(
@@ -147,7 +146,7 @@ await t.test('an own value is not deleted while the shared one is held back', as
 })
 
 await t.test('an empty mapping gives way to the folder of another prefix', async (t) => {
-  const cluster = await open(t, 'an older node')
+  const cluster = await open(t, 'a node')
   cluster.write({ '/prod/shared/mail': {} })
   t.strictSame(valuesOf(await cluster.start()), first)
 })

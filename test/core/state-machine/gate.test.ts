@@ -178,9 +178,7 @@ await t.test('many dependent changes cannot crowd one out', (t) => {
   cycle()
   t.equal(scene.rollBack(first), 'DEPENDED_ON')
   const view = scene.harness.change(first).wayBack!
-  const { code: _code, ...ofOlderNode } = view
   t.ok(isDependedOn({ ...view, why: 'In other words.' }), 'the code decides')
-  t.ok(isDependedOn(ofOlderNode), 'without a code, the recorded text does')
   t.end()
 })
 

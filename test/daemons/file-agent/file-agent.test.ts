@@ -442,7 +442,11 @@ await t.test('with a key it reports a refusal, its end, and that it has left', a
   let bad = 0
   async function* watch(): AsyncGenerator<WatchEvent, void> {
     yield { kind: 'started', revision, address: '' }
-    yield* [batchOf('bad, and rolled back'), batchOf(2), { kind: 'progress', revision }]
+    yield* [
+      batchOf('bad, and rolled back'),
+      batchOf(2),
+      { kind: 'progress', revision, caughtUp: true },
+    ]
     await until((last) => last.revision === revision)
     yield batchOf('bad')
     bad = revision
@@ -467,7 +471,7 @@ await t.test(
     const { client, until } = hearing(standing(1))
     async function* watch(): AsyncGenerator<WatchEvent, void> {
       yield { kind: 'started', revision, address: '' }
-      yield* [batchOf(2), { kind: 'progress', revision }]
+      yield* [batchOf(2), { kind: 'progress', revision, caughtUp: true }]
       await until((last) => last.revision === revision)
       for (const mark of (await readdir(folder)).filter(isMark))
         await rm(at(mark), { recursive: true })
@@ -512,7 +516,7 @@ await t.test('a rejected change that comes with a rollback leaves the rollback',
   const { agent, calls } = await shop(t)
   async function* watch(): AsyncGenerator<WatchEvent, void> {
     yield await Promise.resolve({ kind: 'started', revision, address: '' } as const)
-    yield* [rollbackTo('old'), batchOf('bad'), { kind: 'progress', revision }]
+    yield* [rollbackTo('old'), batchOf('bad'), { kind: 'progress', revision, caughtUp: true }]
   }
   await agent({ ...standing('harmful'), watch })
   t.same(await calls(), ['a = harmful\n', 'a = bad\n', 'a = old\n'])
@@ -670,7 +674,7 @@ await t.test('it goes back from a change after which the cluster is lost', async
     // It has missed the rollback of the value that it runs, and must not return to that value.
     yield { kind: 'started', revision, address: '' }
     yield { ...batchOf(2), isRollback: true } as WatchEvent
-    yield* [batchOf('cut'), { kind: 'progress', revision }]
+    yield* [batchOf('cut'), { kind: 'progress', revision, caughtUp: true }]
     await until(({ problem }) => problem?.kind === 'reverted')
     seen.push(await read())
     yield batchOf(2)

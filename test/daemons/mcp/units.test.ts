@@ -91,12 +91,15 @@ await t.test('a stage that waits for a waiver names the command for people', asy
   )
 })
 
-await t.test('without units, or on an older node, the answer says nothing of them', async (t) => {
-  for (const heard of [adoption(0), undefined]) {
-    const { units, next } = await call('explain_change', heard)
-    t.same([units, next], [undefined, done])
-  }
-})
+await t.test(
+  'without units, or if the node cannot say, the answer says nothing of them',
+  async (t) => {
+    for (const heard of [adoption(0), undefined]) {
+      const { units, next } = await call('explain_change', heard)
+      t.same([units, next], [undefined, done])
+    }
+  },
+)
 
 await t.test('after a rollback both tools say who has the old values', async (t) => {
   t.equal((await asPerson(`rollback ${change} --as bob`)).exit, 0)

@@ -211,7 +211,7 @@ for (const [manager, ...flags] of [
         await git('-C', 'engine', 'pull', 'origin', 'main')
         return !existsSync(added)
       })
-      yield { kind: 'progress', revision: 4 }
+      yield { kind: 'progress', revision: 4, caughtUp: true }
     }
     t.match(await repeating.agent({ ...listing(4, good), watch: meddle }, [], '1ms'), succeeded)
     t.equal(await readFile(file, 'utf8'), approved, 'added objects go without a new release')

@@ -68,7 +68,7 @@ for (const limit of ['helm', 'plan']) {
       await shop.endJob('Complete', 'seed')
       await rolledOut(shop, 1)
       t.same([await shop.uid(), await shop.version()], [uid, 'good'])
-      yield { kind: 'progress', revision: 1 }
+      yield { kind: 'progress', revision: 1, caughtUp: true }
     }
     t.match(await shop.agent({ ...listing(1, first), watch }, [], '1ms'), succeeded)
   })

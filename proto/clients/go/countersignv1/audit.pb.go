@@ -34,9 +34,9 @@ type GetReceiptRequest struct {
 	Lineage bool `protobuf:"varint,4,opt,name=lineage,proto3" json:"lineage,omitempty"`
 	// Further changes whose receipts the node may add to its answer.
 	MoreChangeIds []string `protobuf:"bytes,5,rep,name=more_change_ids,json=moreChangeIds,proto3" json:"more_change_ids,omitempty"`
-	// Asks for those in `receipt_set`. Older nodes ignore it.
+	// Asks for those in `receipt_set`.
 	AsSet bool `protobuf:"varint,6,opt,name=as_set,json=asSet,proto3" json:"as_set,omitempty"`
-	// Lets the node compress `receipt_set`. Older nodes ignore it.
+	// Lets the node compress `receipt_set`.
 	Deflate bool `protobuf:"varint,7,opt,name=deflate,proto3" json:"deflate,omitempty"`
 }
 

@@ -651,9 +651,9 @@ type ListChangesRequest struct {
 	// Continue with changes opened before this log index (`next` of the previous page).
 	Before uint64 `protobuf:"varint,5,opt,name=before,proto3" json:"before,omitempty"`
 	Local  bool   `protobuf:"varint,6,opt,name=local,proto3" json:"local,omitempty"`
-	// Only changes whose id begins with these 4 to 32 hex digits. Older nodes ignore it.
+	// Only changes whose id begins with these 4 to 32 hex digits.
 	IdPrefix string `protobuf:"bytes,7,opt,name=id_prefix,json=idPrefix,proto3" json:"id_prefix,omitempty"`
-	// Fill `difference` in each row, for which the node reads values. Older nodes ignore it.
+	// Fill `difference` in each row, for which the node reads values.
 	WithDifference bool `protobuf:"varint,8,opt,name=with_difference,json=withDifference,proto3" json:"with_difference,omitempty"`
 }
 
@@ -1175,7 +1175,7 @@ type ListStandingRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	Local bool `protobuf:"varint,1,opt,name=local,proto3" json:"local,omitempty"`
-	// A path or prefix. The answer then has only `ends`. Older nodes ignore it.
+	// A path or prefix. The answer then has only `ends`.
 	EndsUnder string `protobuf:"bytes,2,opt,name=ends_under,json=endsUnder,proto3" json:"ends_under,omitempty"`
 }
 

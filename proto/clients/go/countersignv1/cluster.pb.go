@@ -131,7 +131,7 @@ type StatusResponse struct {
 	Health []*NodeHealth `protobuf:"bytes,35,rep,name=health,proto3" json:"health,omitempty"`
 	// Isolated members vote and store entries, but do not lead or serve clients. `GetHealing` says why.
 	Isolated []string `protobuf:"bytes,36,rep,name=isolated,proto3" json:"isolated,omitempty"`
-	// The node's wall time, in milliseconds since the epoch; absent from older builds.
+	// The node's wall time, in milliseconds since the epoch.
 	WallTime *uint64 `protobuf:"varint,60,opt,name=wall_time,json=wallTime,proto3,oneof" json:"wall_time,omitempty"`
 	// The clocks of the nodes, as far as this one knows them.
 	Clocks []*NodeClock `protobuf:"bytes,47,rep,name=clocks,proto3" json:"clocks,omitempty"`
@@ -155,9 +155,8 @@ type StatusResponse struct {
 	DiskStalled bool `protobuf:"varint,101,opt,name=disk_stalled,json=diskStalled,proto3" json:"disk_stalled,omitempty"`
 	// Signals that are bad in total, or in the units that have a staged change.
 	BadSignals []*BadSignal `protobuf:"bytes,102,rep,name=bad_signals,json=badSignals,proto3" json:"bad_signals,omitempty"`
-	// The git commit of the node's build; empty before version 0.4.
-	Commit string `protobuf:"bytes,103,opt,name=commit,proto3" json:"commit,omitempty"`
-	// Absent before version 0.4.
+	// The git commit of the node's build.
+	Commit      string       `protobuf:"bytes,103,opt,name=commit,proto3" json:"commit,omitempty"`
 	Maintenance *Maintenance `protobuf:"bytes,130,opt,name=maintenance,proto3" json:"maintenance,omitempty"`
 }
 

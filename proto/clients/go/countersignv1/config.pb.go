@@ -765,9 +765,9 @@ type ListEntriesRequest struct {
 	// Both as in GetEntryRequest.
 	Reader *Reader `protobuf:"bytes,5,opt,name=reader,proto3" json:"reader,omitempty"`
 	Tree   bool    `protobuf:"varint,6,opt,name=tree,proto3" json:"tree,omitempty"`
-	// Lets the node go on past `limit`, for as long as that is quick. Older nodes ignore it.
+	// Lets the node go on past `limit`, for as long as that is quick.
 	LongPage bool `protobuf:"varint,7,opt,name=long_page,json=longPage,proto3" json:"long_page,omitempty"`
-	// certified, witnessed: asks for `receipt_set`, with receipts of that level. Older nodes ignore it.
+	// certified, witnessed: asks for `receipt_set`, with receipts of that level.
 	Receipts string `protobuf:"bytes,8,opt,name=receipts,proto3" json:"receipts,omitempty"`
 	// Both as in GetReceiptRequest.
 	Lineage bool `protobuf:"varint,9,opt,name=lineage,proto3" json:"lineage,omitempty"`
@@ -1000,7 +1000,7 @@ type WatchRequest struct {
 	// Deliver only the revision that follows `after_revision`. A reader asks this while it lacks a change that it skipped.
 	Recheck bool `protobuf:"varint,10,opt,name=recheck,proto3" json:"recheck,omitempty"`
 	// Narrows `prefix` to these prefixes under it, so that a change to several of them is one batch. At most 32, and each
-	// ends in "/". Servers before 0.5 ignore this, and send all of `prefix`.
+	// ends in "/".
 	Within []string `protobuf:"bytes,11,rep,name=within,proto3" json:"within,omitempty"`
 	// With `receipts`: the server may send `deflated_receipt` in place of `receipt`.
 	Deflate bool `protobuf:"varint,12,opt,name=deflate,proto3" json:"deflate,omitempty"`
@@ -1288,7 +1288,7 @@ type WatchProgress struct {
 	// first 16 hex digits of the SHA-256 of the sorted lines "ID CLIENT\n". Empty if the server does not say.
 	MembersDigest string `protobuf:"bytes,3,opt,name=members_digest,json=membersDigest,proto3" json:"members_digest,omitempty"`
 	// True once all that the watcher had missed has been sent. Until then it may hold values that were rolled back since, and
-	// `stale` is set. Servers before 0.5 never set this.
+	// `stale` is set.
 	CaughtUp bool `protobuf:"varint,4,opt,name=caught_up,json=caughtUp,proto3" json:"caught_up,omitempty"`
 }
 

@@ -24,7 +24,7 @@ export async function* settle(
   let batches: (Batch | LateBatch)[] = []
   for await (const event of events) {
     if (event.kind === 'started') isSettled = false
-    if (event.kind === 'snapshot' || (event.kind === 'progress' && hasCaughtUp(event)))
+    if (event.kind === 'snapshot' || (event.kind === 'progress' && event.caughtUp === true))
       isSettled = true
     if (event.kind === 'snapshot') batches = []
     if (event.kind !== 'batch') {
@@ -47,17 +47,6 @@ export async function* settle(
     }
     batches = []
   }
-}
-
-/** Nodes and edges before 0.5 do not say it. They send an early message only while they wait for a receipt. */
-function hasCaughtUp({
-  caughtUp,
-  stale,
-}: {
-  readonly caughtUp?: boolean
-  readonly stale?: string
-}): boolean {
-  return caughtUp ?? (stale !== 'NOT_CERTIFIED' && stale !== 'UNWITNESSED')
 }
 
 function newsOf(batch: Batch | LateBatch): Batch['written'] {

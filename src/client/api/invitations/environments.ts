@@ -57,7 +57,7 @@ export async function gatherEnvironments(
   const found: OpenedRequest[] = []
   for (const { id, keyId } of request.together ?? [{ id: request.terms.id, keyId: '' }]) {
     if (id === request.terms.id) found.push(request)
-    // Version 0.5 may have proposed that environment alone.
+    // An environment that was added earlier needs no request.
     else if (!(await isRegistered(keyId))) {
       const other = (await requestsFor(id)).find((one) => areJoiningTogether(request, one))
       if (other === undefined) {

@@ -42,11 +42,11 @@ export interface RequestContent {
   readonly recipient?: string
   /** Beside a key: that key's signature over the recipient, in base64. */
   readonly recipientProof?: string
-  /** The key request of a service's trial key. Version 0.3 passes it on, and proposes the rest. */
+  /** The key request of a service's trial key. */
   readonly trialKey?: object
   /** The signature of `key` over the id of the trial key, in base64. */
   readonly trialKeyProof?: string
-  /** All environments of a service that were invited together, this one too. Version 0.5 passes it on, and proposes each alone. */
+  /** All environments of a service that were invited together, this one too. */
   readonly together?: readonly EnvironmentKey[]
   /** The signature of `key` over that list, in base64. */
   readonly togetherProof?: string

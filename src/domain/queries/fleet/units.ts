@@ -118,7 +118,7 @@ const driftedNote =
   "A file was edited or deleted: see the agent's log. Propose the edit, or restart the agent to undo it."
 
 const unreadNote =
-  'Restart it. If its command, plan or code names its prefixes, first add the missing one there. If it runs version 0.4, upgrade it.'
+  'Restart it. If its command, plan or code names its prefixes, first add the missing one there.'
 
 function noteOn(unit: KnownUnit, unread: readonly string[]): string {
   if (driftedSince(unit) !== undefined) return driftedNote

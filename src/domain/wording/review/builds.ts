@@ -1,7 +1,7 @@
 /** Which nodes run which build, for the page and the terminal. Different builds are normal during an upgrade. */
 import { escapeLine } from './escape.js'
 
-/** Nodes before version 0.4 tell clients no commit, and other nodes not even their version. */
+/** Each is null if the node has not reported it. */
 export interface Build {
   readonly version: string | null
   readonly commit: string | null
@@ -23,7 +23,7 @@ export function groupByBuild(nodes: readonly (Build & { readonly id: string })[]
 
 /** Shortens the hash of a commit, and keeps a suffix such as `-dirty`. */
 export function buildText({ version, commit }: Build): string {
-  if (version === null) return 'a version before 0.4'
+  if (version === null) return 'an unknown version'
   const short = commit?.replace(/(?<=^[0-9a-f]{12})[0-9a-f]+/, '') ?? 'not reported'
   return escapeLine(`${version}, commit ${short}`)
 }

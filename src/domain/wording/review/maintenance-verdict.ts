@@ -45,7 +45,6 @@ export function evaluateMaintenance(known: readonly StatusView[]): MaintenanceVe
     ...views.flatMap((view) => view.warnings).map(describeWarning),
   ]
   const [first] = views
-  // Older nodes keep no record of backups, so their silence says nothing.
   if (first === undefined) return { concerns }
   const all = { now: first.now, backups: mergeBackups(views.flatMap(({ backups }) => backups)) }
   return {

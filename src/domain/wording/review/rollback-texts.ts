@@ -4,8 +4,6 @@ import {
   unitReportsTrigger,
   type ProposeBody,
 } from '../../../core/approval/index.js'
-import type { ErrorCode } from '../../../base/error-table.js'
-import { readRollbackCode } from '../../../base/refusals/read-texts.js'
 import { lengthText } from '../../../base/time-text.js'
 import type { RollbackView, ReviewSummary } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
@@ -74,13 +72,11 @@ function* standingPhrases({ overwrites, suspends }: RollbackView): Iterable<Phra
   }
 }
 
-const codeOf = ({ code, why }: RollbackView): ErrorCode | undefined => code ?? readRollbackCode(why)
-
 /** Unlike other obstacles, a freeze ends, and may stop a proposed rollback too. */
-export const isRollbackFrozen = (rollback: RollbackView): boolean => codeOf(rollback) === 'FROZEN'
+export const isRollbackFrozen = (rollback: RollbackView): boolean => rollback.code === 'FROZEN'
 
 /** Unlike a later write, a dependent change does not stop a proposed rollback. */
-export const isDependedOn = (rollback: RollbackView): boolean => codeOf(rollback) === 'DEPENDED_ON'
+export const isDependedOn = (rollback: RollbackView): boolean => rollback.code === 'DEPENDED_ON'
 
 export const raisesLevel = ({ stays, by }: RollbackView): boolean =>
   by.length === 0 && stays.includes(featureLevelPath)

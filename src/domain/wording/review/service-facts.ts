@@ -121,7 +121,7 @@ function titleOf({ changeId, title }: NamedChange, isBrief: boolean): Phrase {
 
 const have = (count: number): string => (count === 1 ? 'has' : 'have')
 
-/** A node of version 0.4 only groups the units by their values. */
+/** Without any update, the largest group of units with the same values stands in. */
 function updatesOf({ updates, running, units }: ServiceCell): readonly UpdateProgress[] {
   return updates ?? running.slice(0, 1).map((one) => ({ ...one, readers: units }))
 }

@@ -92,7 +92,7 @@ export function switchWarning({ state, until }: ServiceSwitch, nowMs: number): s
 export const switchBackText =
   'If the value did no harm, switch back instead. Unlike a rollback, that suspends nothing.'
 
-/** Says how long a choice without stages will take. An older node does not tell. */
+/** Says how long a choice without stages will take. */
 export function arrivalTexts(view: Pick<ChangeView, 'arrival'> | undefined): readonly string[] {
   return (
     view?.arrival?.map(escapeLine) ?? [

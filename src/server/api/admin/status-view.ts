@@ -102,7 +102,7 @@ export interface PeerView {
   readonly clientAddress: string | null
   /** The URL of the peer's web page, as it reported when it last connected. */
   readonly pageUrl: string | null
-  /** The peer's build, as it reported when it last connected. Null if it has not, or is older than version 0.4. */
+  /** The peer's build, as it reported when it last connected. Null if it has not. */
   readonly version: string | null
   readonly commit: string | null
   readonly lastError: string | null

@@ -301,7 +301,7 @@ class WatchStream {
       if (this.#outbox.unreadMs >= this.#limits.watchStallMs) this.#disconnect()
       return
     }
-    // To a client before 0.5, the first progress message means it has caught up. Send it earlier only to avoid a timeout.
+    // A client may take the first progress message to mean that it has caught up. Send it earlier only to avoid a timeout.
     if (!this.#isCaughtUp && this.#countSilentTicks() <= silentTicksMax) return
     const isBusy = !this.#outbox.isIdle || this.#buffered !== null
     const sent = isBusy ? this.#outbox.reportedRevision : (this.#subscription?.delivered() ?? 0)

@@ -125,7 +125,7 @@ export async function prepareChanges(
     const next = changeId === undefined ? undefined : { ...single?.next, changeId }
     const { message } = await composeChange(client, request, author, next)
     const preview = await previewMessage(client, message, signer)
-    if (preview?.result.kind === 'refused') {
+    if (preview.result.kind === 'refused') {
       const { refusal } = preview.result
       if (refusal.code === 'SCHEMA_INVALID') throw refusedBySchema(refusal, batches.length > 1)
       const settings = ops.filter(({ path }) => !isLayoutPath(path))
@@ -133,14 +133,14 @@ export async function prepareChanges(
         if (settings.length === 0) throw refusedForLayout(refusal)
         const without = await composeChange(client, { ...request, ops: settings }, author, next)
         const second = await previewMessage(client, without.message, signer)
-        if (second?.result.kind !== 'refused') throw refusedForLayout(refusal)
+        if (second.result.kind !== 'refused') throw refusedForLayout(refusal)
       }
       const fitsSoon = freesQuota && refusal.code === 'QUOTA_EXCEEDED'
       if (!fitsSoon) throw CountersignError.fromRefusal(refusal)
     }
     refuseUntimely(preview, isAgreed || single !== undefined)
     const risk = withoutMaskFindings(
-      preview?.risk ?? null,
+      preview.risk,
       masked.filter(({ path }) => paths.has(path)),
     )
     prepared.push({ message, written, title: request.title, risk, preview, retried, marks })

@@ -9,7 +9,7 @@ import type { WatchEvent, WatchOptions } from '../../../../src/client/api/index.
 type Step = WatchEvent | CountersignError | 'silence' | 'removed' | 'bad folder'
 
 const started: Step = { kind: 'started', revision: 1, address: 'a:1' }
-const progress = { kind: 'progress', revision: 1 } as const
+const progress = { kind: 'progress', revision: 1, caughtUp: true } as const
 const thrown = (code: ErrorCode) => new CountersignError(code, 'Broken. Try --dir.')
 const broke = (code: ErrorCode): Step => ({ kind: 'resuming', error: thrown(code) })
 const down = broke('UNREACHABLE')

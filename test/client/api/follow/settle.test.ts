@@ -9,9 +9,10 @@ const batch = (revision: number, path: string, more: object = {}) => ({
   more: false,
   ...more,
 })
-const [started, progress, resuming, snapshot] = ['started', 'progress', 'resuming', 'snapshot'].map(
-  (kind) => ({ kind }),
-)
+const started = { kind: 'started' }
+const progress = { kind: 'progress', caughtUp: true }
+const resuming = { kind: 'resuming' }
+const snapshot = { kind: 'snapshot' }
 
 /** Returns each batch as its revision, its paths, and whether a unit may take it. */
 async function batchesOf(...events: readonly unknown[]): Promise<unknown[]> {
@@ -56,10 +57,14 @@ for (const [name, said, isSettled] of [
     false,
   ],
   ['unless it says so', { stale: 'NOT_CERTIFIED', caughtUp: true }, true],
-  ['an older edge that is cut off has sent all that it has', { stale: 'UNREACHABLE' }, true],
+  [
+    'an edge that is cut off has sent all that it has',
+    { stale: 'UNREACHABLE', caughtUp: true },
+    true,
+  ],
 ] as const) {
   t.same(
-    await batchesOf(started, { ...progress, ...said }, batch(2, '/a')),
+    await batchesOf(started, { kind: 'progress', ...said }, batch(2, '/a')),
     [[2, ['/a'], isSettled]],
     name,
   )

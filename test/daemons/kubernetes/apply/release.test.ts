@@ -180,7 +180,7 @@ await t.test('what was missed in an outage is applied in one step', async (t) =>
     await reported(({ revision }) => revision === 1)
     yield { kind: 'started', revision: 1, address: '' }
     yield* [batchOf(2, releaseOf(deployment('bad'))), batchOf(3, good)]
-    yield { kind: 'progress', revision: 3 }
+    yield { kind: 'progress', revision: 3, caughtUp: true }
     await reported(({ revision }) => revision === 3)
   }
   const ran = await agent({ ...listing(1, good), watch }, [])

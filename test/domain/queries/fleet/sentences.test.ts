@@ -33,13 +33,9 @@ await t.test('each change that a replica lacks is counted by its title', (t) => 
     'b lacks "A larger pool"',
     'c up to date',
   ])
-  const { updates: _updates, ...older } = scene.cell()
-  const [running] = cellFacts({ cells: [older] }, older, { isBrief: true, nowMs: 0, time: String })
-  t.equal(
-    plainText(running?.lines ?? ''),
-    '1 of 3 replicas has "A larger pool"',
-    'as a node of 0.4 answers',
-  )
+  const { updates: _updates, ...bare } = scene.cell()
+  const [running] = cellFacts({ cells: [bare] }, bare, { isBrief: true, nowMs: 0, time: String })
+  t.equal(plainText(running?.lines ?? ''), '1 of 3 replicas has "A larger pool"', 'without updates')
   scene.rollBack(pool)
   scene.start('starting', { revision: 0 })
   scene.start('elsewhere', { reads: ['/prod/shop/log'] })
