@@ -82,7 +82,7 @@ await t.test('no request fails while the nodes are upgraded one at a time', asyn
     for (const id of [...others, leader]) {
       const node = cluster.node(id)
       await node.stop()
-      node.start({}, { program: programPath, config: node.config })
+      node.start({}, programPath)
       await node.ready()
       const before = changes.length
       await stage.until(
