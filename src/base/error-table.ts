@@ -114,7 +114,7 @@ const rows = {
     'This needs a higher feature level than the cluster has. Raise /sys/cluster/featureLevel first (docs/operating/upgrading.md#upgrade-a-cluster).',
   ),
   LEVEL_UNSUPPORTED: conflict(
-    'Some nodes may not support this feature level, or a running reader is too old for this change. Upgrade and start those that are named, or remove them. Then try again.',
+    'Some nodes may not support this feature level. Upgrade and start those that are named, or remove them. Then try again.',
   ),
   UNKNOWN_KEY: unauthenticated(
     'The signing key is not registered in this cluster. Ask for its registration with `countersign key request`.',

@@ -22,7 +22,7 @@ export function define(command: Command, open: OpenSession): void {
       if (healing.autopilot !== undefined) return
       output.note(
         'No autopilot is set, so unhealthy nodes are not isolated or replaced.',
-        'To propose one (see docs/guides/rollback.md):',
+        'To propose one (see docs/reference/detectors.md#autopilot-for-unhealthy-nodes):',
         '  countersign propose --as alice --set-file /sys/cluster/autopilot=autopilot.yaml',
       )
     })

@@ -103,6 +103,9 @@ function parse(text: string, file: string): Json {
   try {
     return JSON.parse(text) as Json
   } catch {
-    throw badInput(notJsonText(file, text), 'See docs/guides/rollback.md for the format.')
+    throw badInput(
+      notJsonText(file, text),
+      'See docs/reference/rollout-rules.md#blame for the format.',
+    )
   }
 }

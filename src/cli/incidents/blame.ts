@@ -31,7 +31,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--within <time>', 'how far back to look for changes', '1d')
     .option(
       '--samples <file>',
-      'measurements of the metric; see docs/guides/rollback.md for the format',
+      'measurements of the metric; see docs/reference/rollout-rules.md#blame for the format',
     )
     .option('--local', 'read from any node, without a majority; may be out of date')
     .action(async (service: string, options: Options) => {

@@ -70,7 +70,7 @@ function refusedPolicy(
   return failure(
     refusal.code,
     `${file}: ${why}`,
-    'Correct this field. docs/guides/policies.md lists all fields.',
+    'Correct this field. docs/reference/policy-fields.md lists all fields.',
     { ...refusal.details, ...(faults.length > 1 && { faults }) },
   )
 }

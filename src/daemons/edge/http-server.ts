@@ -107,7 +107,7 @@ export function certificateOf(pem: Uint8Array | string, nowMs: number): EdgeStat
   return { endsAtMs, problem }
 }
 
-/** Listed in docs/operating/edge.md. */
+/** Listed in docs/reference/readers.md#edge-metrics. */
 const gauges: readonly GaugeRow<EdgeStatus>[] = [
   [
     'view_age_seconds',

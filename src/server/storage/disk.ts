@@ -51,7 +51,7 @@ async function loadLevel(): Promise<{ readonly Level: typeof Level }> {
     const [why] = (cause instanceof Error ? cause.message : String(cause)).split('\n')
     const message = `LevelDB does not load on this machine (${process.platform}, ${process.arch}): ${why}`
     const next =
-      'Run this on a platform that docs/operating/install.md#install lists for nodes. No stored data is damaged.'
+      'Run this on a platform that docs/operating/install.md#platforms lists for nodes. No stored data is damaged.'
     throw new CountersignError('STORE_FAILED', message, { details: { next }, cause })
   }
 }

@@ -1,4 +1,4 @@
-/** The documents for handling unhealthy nodes (docs/guides/rollback.md). */
+/** The documents for handling unhealthy nodes (docs/reference/detectors.md#autopilot-for-unhealthy-nodes). */
 import type { Refusal } from '../../../base/errors.js'
 import { fieldText } from '../../../base/refusals/approval-texts.js'
 import { features, predates } from '../bodies/features.js'

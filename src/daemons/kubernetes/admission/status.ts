@@ -69,7 +69,7 @@ export function createStatusServer(
   return server
 }
 
-/** Listed in docs/operating/kubernetes-admission.md#monitoring. */
+/** Listed in docs/reference/deployments.md#admission-metrics. */
 const gauges: readonly GaugeRow<AdmissionStatus>[] = [
   [
     'countersign_admission_view_age_seconds',

@@ -24,7 +24,7 @@ export function parseDocumentText(text: string, file: string, adjust?: Adjust): 
   const where = parsed.line === undefined ? file : `${file}, line ${parsed.line}`
   throw badInput(
     `${where}: ${parsed.message}.`,
-    'Correct the file. docs/guides/files.md says which YAML is accepted.',
+    'Correct the file. docs/reference/file-formats.md#yaml-profile says which YAML is accepted.',
   )
 }
 

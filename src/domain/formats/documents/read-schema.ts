@@ -154,7 +154,7 @@ function refuseFaults(name: string, faults: readonly { readonly message: string 
   throw failure(
     'BODY_INVALID',
     `${name}: ${said}`,
-    'Correct the file. docs/guides/schemas.md lists the supported keywords.',
+    'Correct the file. docs/reference/schema-rules.md lists the supported keywords.',
     { findings },
   )
 }

@@ -71,7 +71,7 @@ export function readValuesText(
       `${where}: ${error.message}.`,
       isAssumed
         ? `The file has no extension, so it was read as ${format}. ${otherFormatsText(text)}`
-        : 'docs/guides/files.md says how files are read. `import --format text` stores a file as it is.',
+        : 'docs/reference/file-formats.md says how files are read. `import --format text` stores a file as it is.',
     )
   }
 }

@@ -56,7 +56,7 @@ export function* findBackupConcerns(
       kind: 'no-backup',
       text: 'No scheduled backup is known.',
       detail:
-        'Run `countersign backup FOLDER --max-age 3h --as NAME` every hour. See docs/operating/backup.md#back-up',
+        'Run `countersign backup FOLDER --max-age 3h --as NAME` every hour. See docs/operating/backup.md#schedule-backups',
       isFault: false,
     }
   }
