@@ -111,7 +111,7 @@ const rows = {
     'The message was signed for another cluster. Sign it with the id of this cluster.',
   ),
   FEATURE_LEVEL: conflict(
-    'This needs a higher feature level than the cluster has. Raise /sys/cluster/featureLevel first (docs/operating/upgrading.md#upgrade-a-cluster).',
+    'This needs a higher feature level than the cluster has. Upgrade all nodes before you raise it (docs/operating/upgrading.md#upgrade-a-cluster). `countersign status` shows the command.',
   ),
   LEVEL_UNSUPPORTED: conflict(
     'Some nodes may not support this feature level. Upgrade and start those that are named, or remove them. Then try again.',

@@ -5,7 +5,6 @@ import { pushAll } from '../base/lists.js'
 import { notAfterBy } from '../client/api/in-browser.js'
 import type { Read } from '../client/api/index.js'
 import type { ClusterReads } from '../client/changes/index.js'
-import { hasFeature } from '../core/approval/index.js'
 import type { StandingList } from '../domain/queries/index.js'
 import type {
   ChangeAnswer,
@@ -18,7 +17,7 @@ import { changeIn, changePath } from './changes/open-answer.js'
 import { fetchJson } from './http.js'
 import { routeWith } from './routes.js'
 import { valueIn } from './settled.js'
-import { currentFeatureLevel, currentLogTimeMs, currentRevision } from './store.js'
+import { currentLogTimeMs, currentRevision } from './store.js'
 
 /** The most items that each route lists at once. */
 const pageSizes = { entries: 200, writes: 100, changes: 200 } as const
@@ -62,9 +61,7 @@ export const nodeClient: ClusterReads = {
       return { items: changes, next }
     }),
   async listStanding() {
-    const value = hasFeature(currentFeatureLevel() ?? 0, 'standingApprovals')
-      ? await readRoute<StandingList>('/standing')
-      : { approvals: [], temporary: [] }
+    const value = await readRoute<StandingList>('/standing')
     return { value, revision: currentRevision() }
   },
   notAfter: () => Promise.resolve(notAfterBy(Date.now(), currentLogTimeMs())),

@@ -82,11 +82,6 @@ export function updatedIndexOf(changeId: string): number {
   return Math.max(row?.updatedIndex ?? 0, row?.commentedIndex ?? 0)
 }
 
-/** Returns the cluster's feature level, or 0 until the node has answered. */
-export function useFeatureLevel(): number {
-  return useLive(({ nodeState }) => nodeState?.status.cluster.featureLevel ?? 0)
-}
-
 /** Returns the cluster's feature level outside a component, or undefined until the node has answered. */
 export function currentFeatureLevel(): number | undefined {
   return live.get().nodeState?.status.cluster.featureLevel

@@ -24,6 +24,7 @@ import type {
 } from '../../src/server/node/ports/index.js'
 import { Touches } from '../../src/domain/queries/values/touches.js'
 import { logIndex, term, type PeerStatus, type RaftStatus } from '../../src/core/raft/index.js'
+import { featureLevelMax } from '../../src/core/approval/index.js'
 
 const noChanges: Record<ChangeState, number> = {
   OPEN: 0,
@@ -292,7 +293,7 @@ export class FakeNode implements NodePort {
       machine: {
         clusterId: this.clusterId,
         clusterName: 'example',
-        featureLevel: this.machine?.reads.status().featureLevel ?? 1,
+        featureLevel: this.machine?.reads.status().featureLevel ?? featureLevelMax,
         logTime: this.machine?.logTime ?? openedAt,
         appliedIndex: this.raft.appliedIndex,
         stateDigest: 'ab12'.repeat(16),

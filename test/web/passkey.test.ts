@@ -174,28 +174,9 @@ await t.test('what could never approve is refused at registration', async (t) =>
       options.publicKey.pubKeyCredParams.splice(0, 2)
       return create(options)
     }
-    const get = navigator.credentials.get.bind(navigator.credentials)
-    navigator.credentials.get = async (options) => {
-      const { signature, authenticatorData, clientDataJSON } = (await get(options)).response
-      const { type, challenge, origin } = JSON.parse(new TextDecoder().decode(clientDataJSON))
-      const sorted = new TextEncoder().encode(JSON.stringify({ challenge, origin, type }))
-      return { response: { signature, authenticatorData, clientDataJSON: sorted } }
-    }
   }`)
   await button(page, 'Create a passkey').click()
   await t.resolves(page.getByText('makes only RSA keys (RS256)').waitFor())
-  await button(page, 'Create a passkey').click()
-  await button(page, 'Save the request').click()
-  await t.resolves(page.getByText(/password manager .* needs feature level 14/).waitFor())
-})
-
-await t.test('below feature level 10 the page names the level', async (t) => {
-  const { page } = await pageHarnessOf(
-    t,
-    new StateMachineHarness({ genesis: { featureLevel: 9 } }),
-    '/key',
-  )
-  await t.resolves(page.getByText('Passkeys need feature level 10.').waitFor())
 })
 
 await t.test('a passkey is made for the pages of all nodes that share a domain', (t) => {

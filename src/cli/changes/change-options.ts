@@ -1,10 +1,16 @@
 /** The options that describe a change: the same for propose, preview and revise. */
 import path from 'node:path'
 import { Option, type Command } from 'commander'
-import { changeLimits, isPath, isSystemPath, type ProposeBody } from '../../core/approval/index.js'
+import {
+  featureLevelMax,
+  changeLimits,
+  isPath,
+  isSystemPath,
+  type ProposeBody,
+} from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { pushAll } from '../../base/lists.js'
-import { readLevel, type ProposedOp } from '../../client/api/index.js'
+import { requireLevel, type ProposedOp } from '../../client/api/index.js'
 import { asJson, sha256Hex, type Json } from '../../core/signing/index.js'
 import { withDeletedParts } from './deleted-parts.js'
 import { readDeployment } from './deployment.js'
@@ -45,7 +51,6 @@ import { pasteFaultInJson } from '../../base/pasted-text.js'
 import { checkTexts } from '../sealing/check-texts.js'
 import { sealOps, type SealOptions } from '../sealing/seal-ops.js'
 import { maskedValue } from '../../tasks/file-sync/index.js'
-import { fitToCluster } from '../policies/schema-level.js'
 import { remarkOnSchema } from '../policies/schema-remarks.js'
 import type { Session } from '../session.js'
 import {
@@ -167,7 +172,7 @@ export function addChangeOptions(command: Command): Command {
     .option('--rollback-for <duration>', 'how long a rollback is possible; at most the bake time')
     .option(
       '--sponsor <person>',
-      'pipelines and AI agents: the human who asked; from feature level 16, only noted in the reason',
+      'pipelines and AI agents: the human who asked, which is noted in the reason',
     )
     .option('--model <name>', 'AI agents: the model that wrote the change')
     .option('--tool <name>', 'AI agents: the tool that sends it')
@@ -332,7 +337,7 @@ async function fromOptions(
 async function pathsToDelete(session: Session, place: string): Promise<readonly string[]> {
   if (!place.endsWith('/') || !isPath(place.slice(0, -1)) || isSystemPath(place)) return [place]
   const client = await session.client()
-  const { opsMax } = changeLimits(await readLevel(client))
+  const { opsMax } = changeLimits(featureLevelMax)
   const { value } = await client.list(place, { reader: 'tree', limit: opsMax + 1 })
   failIfUnreadable(await findUnreadable(session, place))
   const next = `See what is there: countersign list ${place}`
@@ -359,7 +364,9 @@ async function schemaIn(name: string, session: Session): Promise<Json> {
     )
   }
   remarkOnSchema(session, read)
-  return asJson(await fitToCluster(session, read.document))
+  // At a lower level, a schema for a file would check nothing.
+  await requireLevel(await session.client())
+  return asJson(read.document)
 }
 
 function rollbackOf({ rollback, rollbackFor }: ChangeOptions): Pick<ChangeRequest, 'rollback'> {

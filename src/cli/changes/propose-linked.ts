@@ -19,8 +19,9 @@ import {
   type ChangeRequest,
   type ComposedChange,
 } from '../../client/changes/index.js'
-import { requireLinks, Versions, type Version } from '../../tasks/pipeline-gate/index.js'
+import { Versions, type Version } from '../../tasks/pipeline-gate/index.js'
 import {
+  requireLevel,
   readCurrent,
   requestOf,
   titleOf,
@@ -63,7 +64,7 @@ export async function proposeLinked(
   const moved = movedTo(prefix, puts)
   const { output } = session
   const client = await session.client()
-  await requireLinks(client)
+  await requireLevel(client)
   const { clusterId, person } = await session.author()
   const versions = new Versions(
     {

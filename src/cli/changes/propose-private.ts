@@ -5,7 +5,6 @@ import type { CountersignClient, ProposedOp } from '../../client/api/index.js'
 import { readRestrictions, type ChangeRequest } from '../../client/changes/index.js'
 import { planRewrite } from '../../tasks/file-sync/index.js'
 import type { Session } from '../session.js'
-import { requireFeature } from './require-feature.js'
 import { proposeAfterRewrites } from './propose-several.js'
 import type { Awaited } from './wait.js'
 
@@ -16,7 +15,6 @@ export async function proposePrivate(
   if (request.ops.length > 0)
     throw usage('--private alters no value.', 'Propose the values as a change of their own.')
   const client = await session.client()
-  await requireFeature(client, 'privateClusters', 'A private cluster')
   if ((await readRestrictions(client)).some(isPrivacy))
     throw badInput('This cluster is private already.', 'See: countersign list /sys/readers/')
   const ops = [await privacyOp(client)]

@@ -5,8 +5,9 @@ import { asJson } from '../../core/signing/index.js'
 import { readLackedDefaults } from '../cluster/lacked-defaults.js'
 import type { Session } from '../session.js'
 import { privacyOp, proposeRestricting } from './propose-private.js'
-import { requireFeature } from './require-feature.js'
 import type { Awaited } from './wait.js'
+import { requireLevel } from '../../client/api/index.js'
+import { features } from '../../core/approval/index.js'
 
 export async function proposeSafeDefaults(
   session: Session,
@@ -15,7 +16,7 @@ export async function proposeSafeDefaults(
   if (request.ops.length > 0)
     throw usage('--safe-defaults alters no value.', 'Propose the values as a change of their own.')
   const client = await session.client()
-  await requireFeature(client, 'impliedReporters', '--safe-defaults')
+  await requireLevel(client, features.impliedReporters)
   const { isPublic, policies } = await readLackedDefaults(client, (await session.cluster()).genesis)
   const ops = [
     ...policies.map(

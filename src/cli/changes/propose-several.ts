@@ -1,7 +1,5 @@
 /** Proposes what has different readers as separate changes: the values of `--rewrite`, and those of `--promote`. */
 import {
-  features,
-  hasFeature,
   folderOfLayout,
   isLayoutPath,
   layoutValue,
@@ -9,8 +7,7 @@ import {
   type Hex16,
   type Path,
 } from '../../core/approval/index.js'
-import { CountersignError } from '../../base/errors.js'
-import { badInput, usage, withAdvice } from '../../base/failures.js'
+import { badInput, usage } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { partMark } from '../../base/stored-marks.js'
 import {
@@ -33,7 +30,7 @@ import {
   rewriteBefore,
   splitLayout,
 } from '../../tasks/file-sync/index.js'
-import { readLevel, type CountersignClient, type ProposedOp } from '../../client/api/index.js'
+import type { CountersignClient, ProposedOp } from '../../client/api/index.js'
 import type { Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -109,19 +106,12 @@ async function composeRewrite(
   const staged: ChangeRequest = { rollback: { plan: 'inverse' }, ...request }
   const plain: ChangeRequest = { ...request, isUnstaged: true, rollback: { plan: 'none' } }
   const usual = await composeChange(client, staged, author)
-  const hasExemption = hasFeature(await readLevel(client), 'sameReaders')
-  const isExempt =
-    hasExemption && usual.reviewed.diff.every(({ before, after }) => isSameWritten(before, after))
+  const isExempt = usual.reviewed.diff.every(({ before, after }) => isSameWritten(before, after))
   const isAsked = (request.stages ?? request.rollback ?? request.emergency) !== undefined
   const mayBePlain = !isAsked && (isExempt || usual.message.body.stages === undefined)
   const tried = mayBePlain ? await composeChange(client, plain, author) : usual
   const { result } = await previewMessage(client, tried.message, signer)
-  if (result.kind !== 'refused') return tried
-  if (result.refusal.code !== 'NOT_PROMOTED' || hasExemption) return usual
-  throw withAdvice(
-    CountersignError.fromRefusal(result.refusal),
-    `From feature level ${features.sameReaders}, a rewrite needs no promotion. Raise the level (docs/operating/upgrading.md#upgrade-a-cluster), and run this again.`,
-  )
+  return result.kind === 'refused' ? usual : tried
 }
 
 export async function proposeByReaders(

@@ -22,8 +22,8 @@ import { mayAsk, type Session } from '../session.js'
 import { gather, ticketOption, type TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { proposeAfterRewrites } from './propose-several.js'
-import { requireFeature } from './require-feature.js'
 import { thenWait, waitOption, type WaitOptions } from './wait.js'
+import { requireLevel } from '../../client/api/index.js'
 
 const pathsShownMax = 10
 
@@ -44,7 +44,7 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (text: string, options: Options) => {
       await thenWait(open(), options, async (session) => {
         const client = await session.client()
-        await requireFeature(client, 'redactions', 'A redaction')
+        await requireLevel(client)
         const changeId = await findChangeId(client, text)
         // This fails if the change is redacted already, and says by whom.
         const { value: change } = await client.getChange(changeId)

@@ -2,15 +2,9 @@
  * The accounts that asked a pipeline for a change. Their owners count as authors, so they cannot approve it. The
  * pipeline only claims these accounts: they are not verified.
  */
-import {
-  features,
-  hasFeature,
-  isAccount,
-  limits,
-  findAccountOwners,
-} from '../../core/approval/index.js'
+import { isAccount, limits, findAccountOwners } from '../../core/approval/index.js'
 import type { Requesters } from '../../client/changes/index.js'
-import { readLevel, type CountersignClient } from '../../client/api/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
 import { ciRunOf } from '../deployments/ci-run.js'
 import { readGovernance } from '../../client/changes/governed-documents.js'
 import { usage } from '../../base/failures.js'
@@ -48,11 +42,6 @@ export async function lookUpRequesters(
     return { ...none, caveats: isJob ? [caveat] : [] }
   }
   const { genesis } = await session.cluster()
-  // The feature level never decreases, so genesis is a lower bound that a node cannot lie about.
-  if (!hasFeature(genesis, 'safeguards') && !hasFeature(await readLevel(client), 'safeguards')) {
-    const caveat = `Requested by ${accounts.join(', ')}. Below feature level ${features.safeguards}, that person can approve this change.`
-    return { ...none, caveats: [caveat] }
-  }
   const { governed } = await readGovernance(client, genesis)
   const caveats = accounts
     .filter((account) => findAccountOwners(governed, [account]).length === 0)

@@ -1,6 +1,5 @@
 import type { Command } from 'commander'
-import { clockPath, features, hasFeature } from '../../core/approval/index.js'
-import { CountersignError } from '../../base/errors.js'
+import { clockPath } from '../../core/approval/index.js'
 import type { OpenSession } from '../command-module.js'
 import { momentText } from '../../domain/formats/index.js'
 import { proposeOps } from '../changes/propose-change.js'
@@ -20,10 +19,9 @@ export function define(command: Command, open: OpenSession): void {
       await session.signer() // Report a missing key first.
       const client = await session.client()
       const clocks = await readClocks(client, session.eachNodeMs)
-      const { logTime, featureLevel } = clocks
+      const { logTime } = clocks
       const nowMs = environment.wallMs()
       const backTo = timeToSet(clocks, nowMs)
-      if (!hasFeature(featureLevel, 'clockReset')) throw levelMissing(featureLevel)
       output.note(
         `The cluster's time is ${momentText(logTime)}, ${aheadText(logTime, backTo)} ahead. ${clockList(clocks)}.`,
       )
@@ -41,10 +39,4 @@ export function define(command: Command, open: OpenSession): void {
       }
       await proposeOps(session, request, { backTo, logTime })
     })
-}
-
-function levelMissing(level: number): CountersignError {
-  const message = `Setting the time back needs feature level ${features.clockReset}. The cluster is at level ${level}.`
-  const next = `Upgrade all nodes, then raise the level: countersign propose --set /sys/cluster/featureLevel=${features.clockReset}`
-  return new CountersignError('FEATURE_LEVEL', message, { details: { next } })
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { failure } from '../../base/failures.js'
-import { maxOf, pushAll } from '../../base/lists.js'
+import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import type { AuditLogStatusView, CountersignClient, StatusView } from '../../client/api/index.js'
 import {
@@ -30,10 +30,10 @@ import { openLogWarning, restrictionsIfKnown } from './open-log.js'
 import { plainJson } from '../present/plain-json.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { lackedLines, lackedTexts, readLackedDefaults } from './lacked-defaults.js'
-import { findLevelGains, levelGainLines } from './level-gains.js'
+import { raiseLines, raiseOffer } from './raise.js'
 import { standingListLines } from '../present/standing-state.js'
 import { standingIfKnown } from '../../client/changes/index.js'
-import { hasFeature, type Readers } from '../../core/approval/index.js'
+import type { Readers } from '../../core/approval/index.js'
 
 const checkExitCodes = { healthy: 0, degraded: 1, unavailable: 8 } as const
 
@@ -59,7 +59,7 @@ export function define(command: Command, open: OpenSession): void {
     const names = new Map(nodes.map(({ client, id }) => [client, id]))
     const addresses = answers.filter(({ answer }) => answer).map(({ address }) => address)
     const badSignals = await badSignalsOf(client, addresses, eachNodeMs)
-    const raise = findLevelGains(maxOf(known.map(({ featureLevel }) => featureLevel)))
+    const mayRaise = known.every(({ featureLevel }) => featureLevel < raiseOffer.to)
     const answering = nodes.filter((node) => addresses.includes(node.client))
     const warning = restrictions?.length
       ? await openLogWarning(answering, eachNodeMs, anonymousLogAccess(session))
@@ -84,12 +84,7 @@ export function define(command: Command, open: OpenSession): void {
     const [buildsHeading, ...buildLines] = differentBuildsLines(builds)
     const ongoingIncidents = ongoingIncidentsIn(known)
     const hasLeader = verdict.state !== 'unavailable'
-    const standing = known.some((status) => hasFeature(status, 'standingApprovals'))
-      ? await standingIfKnown(client, {
-          local: !hasLeader,
-          deadlineMs: eachNodeMs,
-        })
-      : { approvals: [], temporary: [] }
+    const standing = await standingIfKnown(client, { local: !hasLeader, deadlineMs: eachNodeMs })
     const { approvals = [], temporary = [] } = standing ?? {}
     const services = await readServicesStatus(session, {
       clusterId: known[0]?.clusterId ?? '',
@@ -115,7 +110,7 @@ export function define(command: Command, open: OpenSession): void {
         ...(temporary.length > 0 && { temporaryChanges: plainJson(temporary) }),
         ...(trouble.length > 0 && { trouble: trouble.map(troubleJson) }),
         ...(left && { leftKeys: left.keys.map(({ person, keyId }) => ({ person, keyId })) }),
-        ...(raise && { raise }),
+        ...(mayRaise && { raise: raiseOffer }),
         ...(lacks.length > 0 && { lacks }),
       },
       () => [
@@ -139,8 +134,8 @@ export function define(command: Command, open: OpenSession): void {
         ...(left ? leftKeysLines(left, session) : []),
         ...(buildsHeading === undefined ? [] : ['', output.style.yellow(buildsHeading)]),
         ...buildLines.map((line) => `  ${line}`),
-        ...(raise ? levelGainLines(raise) : []),
-        lackedLines(lacks, raise !== undefined),
+        mayRaise && raiseLines,
+        lackedLines(lacks, mayRaise),
       ],
     )
   })

@@ -1,5 +1,4 @@
 import type { Command } from 'commander'
-import { hasFeature } from '../../core/approval/index.js'
 import { findApproval, onlyAdded, titleFor } from '../../tasks/pipeline-gate/index.js'
 import { decide } from '../changes/decide.js'
 import { proposeOps } from '../changes/propose-change.js'
@@ -32,12 +31,11 @@ export function define(command: Command, open: OpenSession): void {
         return
       }
       // A rollback is not delayed by the bake time (observation after a change) or by a freeze of ordinary changes.
-      const isRollback = isUndoable && hasFeature(await client.status(), 'rollback')
       const request = {
         ops: [{ action: 'delete', path: entry.path } as const],
         title: title ?? titleFor('Revoke', deployment),
         reason,
-        ...(isRollback && { target: { changeId, contentDigest } }),
+        ...(isUndoable && { target: { changeId, contentDigest } }),
         // Allow no rollback of the revocation: that would let a few people approve the digest again.
         rollback: { plan: 'none' } as const,
       }

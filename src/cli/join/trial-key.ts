@@ -1,10 +1,10 @@
 /** The key with which a service signs the results of its trials (docs/reference/keys.md#the-keys-of-a-service). */
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
-import { documentIn, documentsIn, hasFeature, type PersonKey } from '../../core/approval/index.js'
+import { documentIn, documentsIn, type PersonKey } from '../../core/approval/index.js'
 import { makeSecretFolder } from '../../base/out-of-git.js'
 import { exists } from '../../base/durable-files.js'
-import { readLevel, type ClusterDirectory, type CountersignClient } from '../../client/api/index.js'
+import type { ClusterDirectory, CountersignClient } from '../../client/api/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import { shortCode, type Signer } from '../../core/signing/index.js'
 import { generateSigner, writeKeyFile } from '../../core/signing/key-file.js'
@@ -45,9 +45,8 @@ export class TrialKeyFile {
     return signer
   }
 
-  /** Returns the key to ask for beside a new key for reports, unless the folder's is registered or the level is too low. */
+  /** Returns the key to ask for beside a new key for reports, unless the folder's is registered. */
   async toRequest(client: CountersignClient): Promise<Signer | undefined> {
-    if (!hasFeature(await readLevel(client), 'trials')) return undefined
     const signer = await this.findOrMake()
     return (await entryAt(client, `/sys/keys/${signer.keyId}`)) === undefined ? signer : undefined
   }
@@ -55,7 +54,6 @@ export class TrialKeyFile {
   /** Returns the key if it waits for its acknowledgement. Warns if the change was approved without it. */
   async toAcknowledge(client: CountersignClient): Promise<Signer | undefined> {
     const signer = await this.read()
-    if (signer === undefined && !hasFeature(await readLevel(client), 'trials')) return undefined
     const entry = signer && (await entryAt(client, `/sys/keys/${signer.keyId}`))
     if (statusOf(entry) === 'active') return entry?.key?.state === 'pending' ? signer : undefined
     const person = this.#person

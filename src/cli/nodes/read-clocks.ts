@@ -10,7 +10,6 @@ export const clocksDifferMs = 5 * 60_000
 
 interface Clocks {
   readonly logTime: number
-  readonly featureLevel: number
   /** The voters that answered, earliest clock first. */
   readonly nodes: readonly { readonly nodeId: string; readonly wallTime: number }[]
   readonly majority: number
@@ -36,7 +35,6 @@ export async function readClocks(client: CountersignClient, eachNodeMs: number):
   }
   return {
     logTime: maxOf(statuses.map((status) => status.logTime)),
-    featureLevel: maxOf(statuses.map((status) => status.featureLevel)),
     nodes: [...byNode.values()].sort((a, b) => a.wallTime - b.wallTime),
     majority,
   }

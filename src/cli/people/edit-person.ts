@@ -84,8 +84,7 @@ const edits = {
       ['<agent>', 'the pipeline or AI agent that gets a new sponsor'],
       ['<person>', 'the human who will be responsible for it'],
     ],
-    remark:
-      "From feature level 16 on, this voids the agent's open changes. It can propose them again.",
+    remark: "This voids the agent's open changes. It can propose them again.",
     edit(person, human, found) {
       if (person.kind !== 'agent') {
         throw badInput(

@@ -1,16 +1,10 @@
 /** Checks whom the user invites, and as what. */
-import {
-  isId,
-  features,
-  hasFeature,
-  serviceScopeOf,
-  type Person,
-} from '../../core/approval/index.js'
+import { isId, serviceScopeOf, type Person } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
-import { badInput, usage, failure } from '../../base/failures.js'
+import { badInput, usage } from '../../base/failures.js'
 import { readService } from '../../client/changes/index.js'
-import { readLevel, type CountersignClient } from '../../client/api/index.js'
+import { requireLevel, type CountersignClient } from '../../client/api/index.js'
 import {
   addsOnlyTrialKey,
   invitationLimits,
@@ -110,12 +104,8 @@ export async function subjectOf(
     const known = found.governed.person(id)
     if (known === undefined) return newPerson(found, id, options)
     const subject = newKey(found, known, options)
-    if (!addsOnlyTrialKey(subject) || hasFeature(await readLevel(client), 'trials')) return subject
-    throw failure(
-      'FEATURE_LEVEL',
-      `A trial key needs feature level ${features.trials}.`,
-      'Raise the level (docs/operating/upgrading.md#upgrade-a-cluster).',
-    )
+    if (addsOnlyTrialKey(subject)) await requireLevel(client)
+    return subject
   }
   if ((await readNodes(client)).every((node) => node.id !== id))
     return { adds: 'node', id, groups: [] }
@@ -131,13 +121,7 @@ async function newService(
 ): Promise<Subject> {
   const scope = parsePrefixes(id, reads).map((prefix) => `${prefix}**`)
   if (found.governed.person(id) !== undefined) throw idTaken(id)
-  if (!hasFeature(await readLevel(client), 'scopedServices')) {
-    throw failure(
-      'FEATURE_LEVEL',
-      `--reads needs feature level ${features.scopedServices}.`,
-      `Raise the level (docs/operating/upgrading.md#upgrade-a-cluster), or invite ${id} once with --sealed and once with --kind service.`,
-    )
-  }
+  await requireLevel(client)
   const program = programIn({ kind: 'service', scope, uses: ['report'] }, id)
   return { adds: 'person', id, groups: groupsIn(found, options), program }
 }

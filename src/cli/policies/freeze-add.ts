@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import {
+  featureLevelMax,
   isFrozenBy,
   isId,
   openStates,
@@ -11,7 +12,7 @@ import {
 import { shortId } from '../../base/short-id.js'
 import { splitList } from '../../base/text.js'
 import { readPolicies } from '../../client/changes/index.js'
-import { readLevel, type CountersignClient } from '../../client/api/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
 import { notSecretTextOption, ticketOption, type TextOptions } from '../shared-options.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
@@ -159,7 +160,7 @@ async function frozenChanges(
   freeze: Freeze,
 ): Promise<readonly string[]> {
   const { value } = await client.listChanges({ states: openStates, limit: 100 })
-  const governed = { ...(await readPolicies(client)), featureLevel: await readLevel(client) }
+  const governed = { ...(await readPolicies(client)), featureLevel: featureLevelMax }
   return value
     .filter((change) =>
       isFrozenBy(freeze, { ...change, effect: new Effect(change.paths, governed) }, freeze.from),

@@ -11,10 +11,9 @@ import {
   type PolicyDocument,
   type Signal,
 } from '../../core/approval/index.js'
-import { laterFieldsOf } from '../../domain/wording/documents/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { counted } from '../../base/wording.js'
-import { readLevel, type CountersignClient } from '../../client/api/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
 import { encodeCanonical, sha256Hex, type Json } from '../../core/signing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { readGovernance } from '../../client/changes/governed-documents.js'
@@ -50,9 +49,8 @@ export function define(command: Command, open: OpenSession): void {
       const { document, origin, policy } = await readPolicy(session.resolve(file), file)
       if ((options.offline ?? options.genesis) === undefined)
         await checkOrigin(session, name, { document, origin })
-      const { against, governed, level } = await checkPolicy(session, options, name, policy)
+      const { against, governed } = await checkPolicy(session, options, name, policy)
       const remarks = [
-        ...levelRemarks(policy, level),
         ...ineffectiveFields(policy),
         ...ticketRemarks(policy),
         ...rolloutRemarks(policy, governed),
@@ -109,10 +107,9 @@ async function checkPolicy(
 ): Promise<{
   readonly against: 'cluster' | 'genesis' | 'form'
   readonly governed?: Governed
-  readonly level: number
 }> {
-  if (options.offline === true) return { against: 'form', level: featureLevelMax }
-  const { genesis, governed, level } =
+  if (options.offline === true) return { against: 'form' }
+  const { genesis, governed } =
     options.genesis === undefined
       ? await fromCluster(session)
       : await fromGenesis(session.resolve(options.genesis))
@@ -123,25 +120,24 @@ async function checkPolicy(
     const next = adviceOnGroupOfRule(fault, [...governed.groups()])
     throw next === undefined ? error : withAdvice(error, next)
   }
-  return { against: options.genesis === undefined ? 'cluster' : 'genesis', governed: after, level }
+  return { against: options.genesis === undefined ? 'cluster' : 'genesis', governed: after }
 }
 
 interface Basis {
   readonly genesis: Genesis
   readonly governed: Governed
-  readonly level: number
 }
 
 async function fromCluster(session: Session): Promise<Basis> {
   const { genesis } = await session.cluster()
   const client = await session.client()
   const { governed } = await readGovernance(client, genesis)
-  return { genesis, governed, level: await readLevel(client) }
+  return { genesis, governed }
 }
 
 async function fromGenesis(file: string): Promise<Basis> {
   const { genesis } = unlessRefused(decodeGenesis(encodeCanonical(await readDocument(file))))
-  return { genesis, governed: governedBy(genesis), level: genesis.featureLevel }
+  return { genesis, governed: governedBy(genesis) }
 }
 
 function ineffectiveFields(policy: PolicyDocument): PolicyRemark[] {
@@ -151,14 +147,6 @@ function ineffectiveFields(policy: PolicyDocument): PolicyRemark[] {
   return policy.rules
     .filter(({ rollback }) => rollback?.plan === 'inverse' && !bakes)
     .map(({ id }) => ({ rule: id, field: 'rollback', message }))
-}
-
-function levelRemarks(policy: PolicyDocument, level: number): PolicyRemark[] {
-  return laterFieldsOf(policy, level).map(({ rule, field, needed }) => ({
-    rule,
-    field,
-    message: `the rule needs feature level ${needed}, and the cluster is at ${level}: raise the level first`,
-  }))
 }
 
 const endsWithinName = /\/\/[^/]+\/.*[A-Za-z0-9]$/

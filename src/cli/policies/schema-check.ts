@@ -1,8 +1,6 @@
 import type { Command } from 'commander'
 import {
   defaultsOf,
-  featureLevelMax,
-  hasFeature,
   limits,
   validateAgainst,
   workOfEntry,
@@ -20,7 +18,6 @@ import { readSchemaFile } from '../../domain/formats/index.js'
 import { gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { readGiven } from './schema-given.js'
-import { requireLevel } from './schema-level.js'
 import { remarkOnSchema } from './schema-remarks.js'
 import { findStored, type CheckedValue } from './schema-subjects.js'
 
@@ -48,28 +45,23 @@ export function define(command: Command, open: OpenSession): void {
       const { document, unchecked } = read
       remarkOnSchema(session, read)
       const isOffline = options.offline === true || document.paths.length === 0
-      const level = isOffline ? featureLevelMax : await requireLevel(session, document, file)
       output.progress('reading the values under its paths ...')
-      const stored = await findStored(
-        session,
-        isOffline ? { ...document, paths: [] } : document,
-        level,
-      )
+      const stored = await findStored(session, isOffline ? { ...document, paths: [] } : document)
       const { sealed } = stored
       for (const text of stored.warnings) output.warn(escapeLine(`${file} ${text}`))
       const given: Checked[] = []
       for (const from of options.value ?? []) {
         const { value, other } = await readGiven(session.resolve(from), document, stored)
-        const own = checkValue(document, { from, value }, level)
+        const own = checkValue(document, { from, value })
         given.push(own)
         if (other === undefined) continue
-        const passes = checkValue(document, { from, value: other.value }, level).faults.length === 0
+        const passes = checkValue(document, { from, value: other.value }).faults.length === 0
         if (passes === (own.faults.length === 0)) continue
         output.warn(
           `${escapeLine(from)} would ${passes ? 'pass' : 'fail'} with \`${other.command}\`, which gives a word such as 2.0 another type. Write it as 2 or as "2.0", and both agree.`,
         )
       }
-      const ofStored = stored.values.map((each) => checkValue(document, each, level))
+      const ofStored = stored.values.map((each) => checkValue(document, each))
       const checked = [
         ...given,
         ...ofStored,
@@ -131,14 +123,9 @@ interface Checked {
   readonly deprecated: readonly Finding[]
 }
 
-function checkValue(
-  { schema }: SchemaDocument,
-  { from, value }: CheckedValue,
-  level: number,
-): Checked {
+function checkValue({ schema }: SchemaDocument, { from, value }: CheckedValue): Checked {
   const work = workOfEntry()
-  const defaults = hasFeature(level, 'fileSchemas') ? defaultsOf(schema) : undefined
-  const merged = withDefaults(value, defaults, work)
+  const merged = withDefaults(value, defaultsOf(schema), work)
   return summarize(
     from,
     validateAgainst(schema, merged, work, { faultsMax, hasSecrets: true }),

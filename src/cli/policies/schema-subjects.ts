@@ -4,7 +4,6 @@ import {
   fileGlobsOf,
   foldersAround,
   globMatches,
-  hasFeature,
   isLayoutPath,
   layoutPathsOver,
   type Glob,
@@ -34,13 +33,9 @@ export interface Stored {
 /** A sealed value is undefined. */
 type Values = Map<string, Json | undefined>
 
-export async function findStored(
-  session: Session,
-  document: SchemaDocument,
-  level: number,
-): Promise<Stored> {
+export async function findStored(session: Session, document: SchemaDocument): Promise<Stored> {
   const all = await readUnder(session, document.paths)
-  const globs = hasFeature(level, 'fileSchemas') ? fileGlobsOf(document) : []
+  const globs = fileGlobsOf(document)
   const isChart = defaultsOf(document.schema) !== undefined
   const values: CheckedValue[] = []
   const inFolders = new Map<string, Values>()
@@ -63,7 +58,7 @@ export async function findStored(
       .map((path) => [path, all.get(path)] as const)
     return { at, values: new Map([...around, ...(inFolders.get(at.replace(/\/$/, '')) ?? [])]) }
   })
-  const warnings = warnOfIdleParts(document, level, {
+  const warnings = warnOfIdleParts(document, {
     pathsFrom: (start) => [...all.keys()].filter((path) => path.startsWith(start)),
     valueAt: (path) => all.get(path),
   })

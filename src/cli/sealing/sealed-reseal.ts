@@ -1,5 +1,4 @@
 import type { Command } from 'commander'
-import { hasFeature } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { withAdvice } from '../../base/failures.js'
@@ -12,7 +11,7 @@ import {
   type ComposedChange,
   type SealedValue,
 } from '../../client/changes/index.js'
-import { readLevel, type CountersignClient } from '../../client/api/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
 import { proposeEach } from '../changes/propose-several.js'
 import { ratingAuthor } from '../changes/rating-author.js'
 import type { OpenSession } from '../command-module.js'
@@ -115,15 +114,6 @@ async function composeReseal(
   request: ChangeRequest,
 ): Promise<ComposedChange> {
   const author = await ratingAuthor(session)
-  if (!hasFeature(await readLevel(client), 'rotations')) {
-    const usual = await composeChange(client, request, author)
-    if (usual.message.body.stages !== undefined) {
-      session.output.warn(
-        'at this feature level, a change with stages keeps its rollback. Keep the old identity until `countersign show` offers none any more.',
-      )
-      return usual
-    }
-  }
   return composeChange(client, { ...request, rollback: { plan: 'none' } }, author)
 }
 

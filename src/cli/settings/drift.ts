@@ -22,13 +22,7 @@ import {
 } from '../../tasks/file-sync/index.js'
 import { deliveredEdits, withEffects, withSurroundings } from '../../domain/wording/review/index.js'
 import { knownValueOf, layoutEffects } from '../../domain/wording/documents/index.js'
-import {
-  addPlacingOptions,
-  orderOf,
-  placingOf,
-  readPlace,
-  type PlacingOptions,
-} from './placing-options.js'
+import { addPlacingOptions, placingOf, readPlace, type PlacingOptions } from './placing-options.js'
 import { failIfUnreadable, findUnreadable } from '../values/unreadable.js'
 import { warnOfStoredSecrets } from './stored-secrets.js'
 import { openCopy } from './working-copy.js'
@@ -50,11 +44,11 @@ export function define(command: Command, open: OpenSession): void {
       await warnOfStoredSecrets(session, comparison.entries, { copy })
       const unreadable = await findUnreadable(session, placing.below)
       const { settings, entries, revision, divergences, same, otherSecrets, base } = comparison
-      const order = await orderOf(session, options)
-      const drift = findDrift(comparison, await readLayoutRules(client, placing.below, order))
+      const { keepOrder } = options
+      const drift = findDrift(comparison, await readLayoutRules(client, placing.below, keepOrder))
       const { values, notCompared } = drift
       const differences = [...values, ...drift.layouts]
-      if (differences.length === 0 && order.asked !== false) base.settleForm(settings)
+      if (differences.length === 0 && keepOrder !== false) base.settleForm(settings)
       await saveComparison(copy, comparison)
       output.note(drift.remarks.map(escapeLine))
       const active = new Map(entries.map(({ path, content }) => [path, knownValueOf(content)]))

@@ -20,7 +20,7 @@ import { ciRunOf, type CiRun } from '../deployments/ci-run.js'
 import { mayAsk, type Session } from '../session.js'
 import { textNames, type TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
-import { orderOf, placingOf, readPlace, type PlacingOptions } from './placing-options.js'
+import { placingOf, readPlace, type PlacingOptions } from './placing-options.js'
 import { choosingOf, type SideOptions } from './choose-side.js'
 import { openCopy } from './working-copy.js'
 
@@ -59,7 +59,6 @@ export async function readTask(
     ...(await findCarriedMarks(client, author.clusterId, settings)),
   ]
   const secret = await findNamed(client, options.secret ?? [], placing.below, settings)
-  const foundedAt = (await session.clusterIfThere())?.genesis.featureLevel ?? 0
   const notSecret = [
     // The nodes know false alarms by whole values.
     ...new Set(marked.map((path) => listOfPart(path) ?? path)),
@@ -85,10 +84,9 @@ export async function readTask(
       ...falseAlarmsIn(options.reason),
     ]),
     secret,
-    foundedAt,
     keepsApproved: options.sealSecrets === undefined,
     prune: options.prune === true,
-    order: await orderOf(session, options),
+    keepOrder: options.keepOrder,
     origin,
     sealFor,
     sealedFor,

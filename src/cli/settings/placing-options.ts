@@ -3,10 +3,8 @@ import { isPath } from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import {
   leftOutLines,
-  orderChoiceAt,
   readSettings,
   type LeftOut,
-  type OrderChoice,
   type Placing,
   type Setting,
 } from '../../tasks/file-sync/index.js'
@@ -43,10 +41,7 @@ export function addPlacingOptions(
         settingsFormats,
       ),
     )
-    .option(
-      '--keep-order',
-      'the order of names counts, and is kept in a layout (default in new clusters)',
-    )
+    .option('--keep-order', 'the order of names counts, and is kept in a layout (default)')
     .option('--no-keep-order', 'leave layouts alone')
     .option('--identity <file>', 'open sealed values with this identity file; repeatable', gather)
 }
@@ -61,13 +56,9 @@ export function placingOf({ below, levels, format }: Placing): Placing {
 export async function readPlace(
   session: Session,
   place: string,
-  given: Placing,
+  placing: Placing,
   output: Pick<Session['output'], 'note'> = session.output,
 ): Promise<{ readonly settings: readonly Setting[]; readonly leftOut: readonly LeftOut[] }> {
-  const placing = {
-    ...given,
-    isOlderCluster: !orderChoiceAt(await foundingLevel(session)).isNewCluster,
-  }
   const { environment, resolve } = session
   const leftOut: LeftOut[] = []
   const settings = await readSettings(place === '-' ? place : resolve(place), placing, leftOut, {
@@ -78,17 +69,6 @@ export async function readPlace(
   })
   output.note(leftOutLines(leftOut))
   return { settings, leftOut }
-}
-
-async function foundingLevel(session: Session): Promise<number> {
-  return (await session.clusterIfThere())?.genesis.featureLevel ?? 0
-}
-
-export async function orderOf(
-  session: Session,
-  { keepOrder }: PlacingOptions,
-): Promise<OrderChoice> {
-  return orderChoiceAt(await foundingLevel(session), keepOrder)
 }
 
 function levelsOf(text: string): number {

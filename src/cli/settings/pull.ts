@@ -24,13 +24,7 @@ import { namesOf } from '../present/diff.js'
 import type { Session } from '../session.js'
 import { escapeLine, flatLines } from '../terminal-text.js'
 import { addSideOptions, choosingOf, writerLines, type SideOptions } from './choose-side.js'
-import {
-  addPlacingOptions,
-  orderOf,
-  placingOf,
-  readPlace,
-  type PlacingOptions,
-} from './placing-options.js'
+import { addPlacingOptions, placingOf, readPlace, type PlacingOptions } from './placing-options.js'
 import { warnOfStoredSecrets } from './stored-secrets.js'
 import { openCopy } from './working-copy.js'
 
@@ -66,15 +60,15 @@ async function pull(session: Session, place: string, options: Options): Promise<
   await warnOfStoredSecrets(session, comparison.entries, { copy })
   const { settings, entries, base } = comparison
   const choosing = choosingOf(session, below, options)
-  const order = await orderOf(session, options)
+  const { keepOrder } = options
   const plan = await planPull(
     client,
-    { copy, choosing, leftOut, order, placing, resolved, source: sourceOf(place, resolved) },
+    { copy, choosing, leftOut, keepOrder, placing, resolved, source: sourceOf(place, resolved) },
     comparison,
   )
   const sideOfAll = choosing.sidesAmong({ settings, entries })(below)
   if (sideOfAll === 'cluster') base.settleForm(settings)
-  const trees = await layOutPull(client, below, comparison, plan.pulled, order)
+  const trees = await layOutPull(client, below, comparison, plan.pulled, keepOrder)
   const written = await writeFiles(files, settings, trees)
   await saveComparison(copy, comparison)
 

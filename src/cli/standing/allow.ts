@@ -6,12 +6,10 @@ import {
   defaultPerDay,
   readStandingApprovals,
   readTerms,
-  requireStandingLevel,
   titleOfTerms,
   type NamedStanding,
   type TermOptions,
 } from '../../client/changes/index.js'
-import { readLevel } from '../../client/api/index.js'
 import { decide } from '../changes/decide.js'
 import { proposeOps } from '../changes/propose-change.js'
 import type { OpenSession } from '../command-module.js'
@@ -136,7 +134,6 @@ async function proposeTerms(
   earlier?: NamedStanding,
 ): Promise<void> {
   const client = await session.client()
-  requireStandingLevel(await readLevel(client))
   const document = await readTerms({ ...remarksOf(session), client }, options, earlier)
   const request = {
     ops: [putDocument(standingPathOf(name), document)],

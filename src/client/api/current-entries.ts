@@ -16,6 +16,7 @@ import type { WrittenPath } from '../../core/state-machine/index.js'
 import { markSealed } from './secrets/sealed-mark.js'
 import type { CurrentEntries } from '../../domain/wording/review/index.js'
 import type { CountersignClient, ReadOptions } from './types.js'
+import { levelTooLow, supportedLevel } from '../../domain/wording/documents/index.js'
 
 /**
  * Reads the latest write of each path, even if it is not fully rolled out. In a restored cluster `base` also has the
@@ -103,4 +104,13 @@ export async function readLevel(client: Pick<CountersignClient, 'get'>): Promise
   const { entries } = await readCurrent(client, [featureLevelPath])
   const content = entries.get(featureLevelPath)?.content
   return content?.kind === 'value' ? Number(content.value) : 1
+}
+
+/** For what a lower level would accept although it does harm there, or would refuse only after other steps. */
+export async function requireLevel(
+  client: Pick<CountersignClient, 'get'>,
+  needed: number = supportedLevel,
+): Promise<void> {
+  const level = await readLevel(client)
+  if (level < needed) throw CountersignError.fromRefusal(levelTooLow(level))
 }

@@ -115,10 +115,9 @@ export interface ProposeInput extends Signatory {
   readonly previousDigest?: Hex32
   readonly asserts?: readonly PathRevision[]
   readonly dependsOn?: readonly Hex16[]
-  /** Needs feature level 4. */
   readonly deploy?: ProposeBody['deploy']
   readonly notBefore?: Ms
-  /** The stages of a rollout (docs/guides/rollouts.md). The last one has share 100. Needs feature level 7. */
+  /** The stages of a rollout (docs/guides/rollouts.md). The last one has share 100. */
   readonly stages?: ProposeBody['stages']
   readonly activate?: 'auto' | 'manual'
   readonly open?: Duration
@@ -126,16 +125,16 @@ export interface ProposeInput extends Signatory {
   readonly rollback?: ProposeBody['rollback']
   /** The full reason for the change. It is sent as a detached part. */
   readonly rationale?: string
-  /** The https URL of the change's ticket. Needs feature level 14. */
+  /** The https URL of the change's ticket. */
   readonly ticket?: string
-  /** The name of the standing approval that covers the change (docs/guides/standing-approvals.md). Needs feature level 16. */
+  /** The name of the standing approval that covers the change (docs/guides/standing-approvals.md). */
   readonly standing?: Id
-  /** The earlier values return this long after it takes effect (docs/guides/standing-approvals.md#make-a-temporary-change). Needs feature level 16. */
+  /** The earlier values return this long after it takes effect (docs/guides/standing-approvals.md#make-a-temporary-change). */
   readonly lasts?: Duration
-  /** Proof that another cluster approved the change (docs/operating/federation.md). Needs feature level 8. */
+  /** Proof that another cluster approved the change (docs/operating/federation.md). */
   readonly origin?: Omit<Origin, 'proofDigest'> & { readonly proof: Json }
   readonly sponsor?: Id
-  /** Accounts of the people who started the job, such as `github:bob`. Needs feature level 11. */
+  /** Accounts of the people who started the job, such as `github:bob`. */
   readonly requestedBy?: readonly string[]
   readonly provenance?: ProposeBody['provenance']
 }

@@ -322,7 +322,7 @@ export interface CountersignClient {
   propose(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
   /** Submits an approval, a rejection, a revocation or a ratification. */
   decide(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
-  /** Submits a comment, which decides nothing. Needs feature level 14. */
+  /** Submits a comment, which decides nothing. */
   comment(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
   withdraw(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
   activate(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>

@@ -1,10 +1,9 @@
 /** Turns a request into a proposal that is ready to sign, with the data to review first. */
-import { features, hasFeature, type ProposeBody } from '../../core/approval/index.js'
+import type { ProposeBody } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import {
   composeProposal,
   messageLifeMs,
-  readLevel,
   titleOf,
   type Composed,
   type OpenedRevision,
@@ -59,20 +58,6 @@ export async function composeChange(
     throw usage(
       'An emergency change needs a reason.',
       'Add --reason "...". The people who ratify it will read it.',
-    )
-  }
-  if (request.ticket !== undefined && !hasFeature(await readLevel(client), 'tickets')) {
-    throw failure(
-      'FEATURE_LEVEL',
-      `Tickets need feature level ${features.tickets}.`,
-      'Put the link into the reason, or raise the level: docs/operating/upgrading.md#upgrade-a-cluster.',
-    )
-  }
-  if (request.lasts !== undefined && !hasFeature(await readLevel(client), 'temporaryChanges')) {
-    throw failure(
-      'FEATURE_LEVEL',
-      `Temporary changes need feature level ${features.temporaryChanges}.`,
-      'Raise the level: docs/operating/upgrading.md#upgrade-a-cluster.',
     )
   }
   const dependsOn = await findChangeIds(client, request.dependsOn)

@@ -125,7 +125,6 @@ export {
   defaultPerDay,
   readChoosers,
   readTerms,
-  requireStandingLevel,
   titleOfTerms,
   type TermOptions,
 } from './standing/terms.js'

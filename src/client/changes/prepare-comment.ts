@@ -1,10 +1,9 @@
 /** Reads a change and composes a comment on its current revision, for the command line and MCP. */
-import { features, hasFeature, limits } from '../../core/approval/index.js'
-import { CountersignError } from '../../base/errors.js'
+import { limits } from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { firstFew } from '../../base/wording.js'
-import { composeComment, readLevel, type CountersignClient } from '../api/index.js'
+import { composeComment, type CountersignClient } from '../api/index.js'
 import type { Author } from './change-request.js'
 import { isDrillFolder, refuseProductionChange } from './drill.js'
 import { readChange, type OpenChange } from './read-change.js'
@@ -35,12 +34,6 @@ export async function prepareComment(
     )
   }
   const cluster = await access.cluster()
-  if (
-    !hasFeature(cluster.genesis, 'comments') &&
-    !hasFeature(await readLevel(client), 'comments')
-  ) {
-    throw new CountersignError('FEATURE_LEVEL', `Comments need feature level ${features.comments}.`)
-  }
   const found = await readChange(access, client, change, { asker: author.person, showsDiff: false })
   const { body, contentDigest } = found.opened
   if (isDrillFolder(cluster)) refuseProductionChange(body)

@@ -1,6 +1,6 @@
 /** Chooses the values that a promotion takes, and makes its request (docs/guides/rollouts.md#promote-a-change). */
 import {
-  changeLimits,
+  limits,
   hasFeature,
   isExcepted,
   restoreId,
@@ -111,7 +111,7 @@ export async function checkPromotion(client: ClusterReads, plan: PromotionPlan):
     )
   }
   const isByChange = found.some(({ change }) => change !== undefined)
-  checkTaken(taken, isByChange, changeLimits(await readLevel(client)).opsMax)
+  checkTaken(taken, isByChange, limits.largeOpsMax)
   await checkParts(client, taken, own)
 }
 

@@ -1,7 +1,5 @@
 /** Bases a change on the values from before a running rollout, so that it can take that rollout's place. */
 import {
-  features,
-  hasFeature,
   replacedBy,
   replacesPath,
   type Hex16,
@@ -9,10 +7,10 @@ import {
   type ProposeBody,
 } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { badInput, failure } from '../../base/failures.js'
+import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeView, DiffView } from '../../domain/queries/index.js'
-import { readLevel, requestOf, type ProposalSource } from '../api/index.js'
+import { requireLevel, requestOf, type ProposalSource } from '../api/index.js'
 import type { ClusterReads } from '../api/internal.js'
 import { isSameWritten, openChange } from '../../domain/wording/review/index.js'
 import type { ChangeRequest } from './change-request.js'
@@ -33,10 +31,7 @@ export async function asReplacement(
     const message = `Change ${shortId(changeId)} cannot be replaced: ${why}.`
     throw badInput(message, 'Run the command again without --replace.')
   }
-  if (!hasFeature(await readLevel(client), 'replacements')) {
-    const message = `Replacing a rollout needs feature level ${features.replacements}.`
-    throw failure('FEATURE_LEVEL', message, rollBackFirst)
-  }
+  await requireLevel(client)
   const { opened } = openChange(change, { changeId, clusterId })
   const base = new Map(opened.body.base.map(({ path, modRevision }) => [path, modRevision]))
   const added = request.ops.find(({ action, path }) => action === 'delete' && base.get(path) === 0)

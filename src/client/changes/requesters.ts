@@ -4,7 +4,7 @@ import { withAdvice } from '../../base/failures.js'
 import { plainWords } from '../../domain/wording/review/index.js'
 
 export interface Requesters {
-  /** The accounts to put into the proposal. Empty if the cluster's feature level is too low for this field. */
+  /** The accounts to put into the proposal. */
   readonly requestedBy: readonly string[]
   /** The owners of these accounts. */
   readonly people: readonly string[]

@@ -35,7 +35,6 @@ export {
   predates,
   features,
   hasFeature,
-  laterSignature,
   requireKnownLevel,
   type Feature,
 } from './bodies/features.js'

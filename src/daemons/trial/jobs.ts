@@ -1,6 +1,5 @@
 /** Trials as jobs of the runner. The leader gives one unit the lease of a program, and tells it which changes are due. */
 import { randomBytes } from 'node:crypto'
-import { features } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -86,7 +85,7 @@ function trialJobs(options: FollowOptions): JobKind<DueTrial> {
 
 function explain(thrown: unknown): never {
   const error = CountersignError.from(thrown)
-  if (error.code !== 'MALFORMED_REQUEST' && error.code !== 'FEATURE_LEVEL') throw error
-  const message = `Trials need a connection to the nodes themselves, and feature level ${features.trials} (docs/operating/upgrading.md#upgrade-a-cluster).`
-  throw new CountersignError('FEATURE_LEVEL', message, { cause: error })
+  if (error.code !== 'MALFORMED_REQUEST') throw error
+  const message = 'Trials need a connection to the nodes themselves.'
+  throw new CountersignError(error.code, message, { cause: error })
 }

@@ -20,7 +20,7 @@ export {
   type PipelineOrigin,
   type PullRequestOrigin,
 } from './plan/pull-request-change.js'
-export { orderChoiceAt, planLayouts, type OrderChoice } from './layouts/plan-layouts.js'
+export { planLayouts } from './layouts/plan-layouts.js'
 export { readSettings, type Setting, type Placing } from './read/read-settings.js'
 export {
   maskedValue,

@@ -3,7 +3,6 @@ import {
   checkRulesSatisfiable,
   durationMs,
   featureLevelMax,
-  hasFeature,
   isRedaction,
   openStates,
   overlay,
@@ -80,7 +79,7 @@ export async function findEffects(
     losers: [...new Set(ops.flatMap((op) => whoLosesRights(found.governed, op as Op)))],
     approvals: approvalsAfter(found, documents, genesis, nowMs),
     isReported: valuesOf(readers, 'readers').every((one) => one.members ?? isRedaction(one)),
-    delay: delayOf(found, documents, genesis, hasFeature(after, 'accessEffects') ? readers : []),
+    delay: delayOf(found, documents, genesis, readers),
   }
 }
 

@@ -17,6 +17,7 @@ import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { gateRequestIn, replacedComment } from '../../base/stored-marks.js'
 import {
+  requireLevel,
   openRevision,
   type ClusterDirectory,
   type CountersignClient,
@@ -38,7 +39,7 @@ import { verifyApproval, whyTooOld, type Trusted, type VerifiedApproval } from '
 import { ApprovedVersions } from './approved-versions.js'
 import { askMajority, proveVoters, type MajorityQuery } from './ask-majority.js'
 import { objectionFor } from './deployment-status.js'
-import { refuseUntriedImages, requireLinks } from './linking.js'
+import { refuseUntriedImages } from './linking.js'
 import {
   candidateFor,
   findAskedSince,
@@ -161,7 +162,7 @@ export class Gate {
     const { client, clusterId } = this.#context
     const { subject } = this.#request
     if (this.#second !== undefined && this.#followed === null) {
-      await requireLinks(client)
+      await requireLevel(client)
       await refuseUntriedImages(client, subject, this.#second.#request.subject)
     }
     const found = await this.#ask()

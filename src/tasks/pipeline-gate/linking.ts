@@ -1,18 +1,8 @@
 /** Refuses two linked changes before either is proposed, if the nodes would not carry them through. */
-import { features, hasFeature } from '../../core/approval/index.js'
-import { badInput, failure } from '../../base/failures.js'
+import { badInput } from '../../base/failures.js'
 import { deploymentPath, shortDigest } from '../../domain/deployments/index.js'
-import { readCurrent, readLevel, type CountersignClient } from '../../client/api/index.js'
+import { readCurrent, type CountersignClient } from '../../client/api/index.js'
 import type { Subject } from './subject.js'
-
-export async function requireLinks(client: CountersignClient): Promise<void> {
-  if (hasFeature(await readLevel(client), 'promotedDeployments')) return
-  throw failure(
-    'FEATURE_LEVEL',
-    `--then needs feature level ${features.promotedDeployments}.`,
-    'Propose for each environment by itself, or raise the level: docs/operating/upgrading.md#upgrade-a-cluster.',
-  )
-}
 
 export async function refuseUntriedImages(
   client: CountersignClient,

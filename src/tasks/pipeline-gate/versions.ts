@@ -1,5 +1,5 @@
 /** Finds one author's proposals of the same thing, and withdraws those that another has replaced. */
-import { firstOf, hasFeature, openStates } from '../../core/approval/index.js'
+import { firstOf, openStates } from '../../core/approval/index.js'
 import type {
   ChangeState,
   Hex16,
@@ -15,7 +15,6 @@ import { replacedComment } from '../../base/stored-marks.js'
 import type { ChangeSummary, ChangeView } from '../../domain/queries/index.js'
 import {
   openRevision,
-  readLevel,
   type CountersignClient,
   type OpenedRevision,
 } from '../../client/api/index.js'
@@ -101,7 +100,6 @@ export class Versions {
     const rows = (await client.listChanges(query)).value.filter(
       (row) => row.kind === 'config' && isWanted(row),
     )
-    if (rows.length === 0 || !hasFeature(await readLevel(client), 'promotedDeployments')) return []
     const read = await mapInGroups(rows, ({ changeId }) => this.read(changeId), 4)
     return read.filter(({ opened }) => versionKey(opened.body) === key)
   }

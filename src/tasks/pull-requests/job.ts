@@ -171,7 +171,7 @@ async function follow(
   const isLate = async (): Promise<boolean> => !isMerged && (await status.hasMovedOn('open'))
   // The files of a late job may be broken, which must not replace the comment on the newer ones.
   if (await isLate()) return late
-  const task = taskOfPullRequest(await readTask(pull, await ticketOf(access, pull)), pull, title)
+  const task = taskOfPullRequest(await readTask(pull, ticketOf(pull)), pull, title)
   status.noteSettings(task.request.settings)
   const found = await retryingConflicts(
     dialog,

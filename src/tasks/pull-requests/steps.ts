@@ -1,5 +1,5 @@
 /** What the job of a pull request signs: the revision that matches the files, a withdrawal, or the activation. */
-import { hasFeature, isOpen, isTicket, limits } from '../../core/approval/index.js'
+import { isOpen, isTicket, limits } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { pullRequestMark } from '../../base/stored-marks.js'
@@ -27,7 +27,6 @@ import {
   composeAction,
   nextRevisionOf,
   openRevision,
-  readLevel,
   signAsync,
   titleOf,
 } from '../../client/api/index.js'
@@ -36,16 +35,9 @@ import type { PullRequest } from './forge/index.js'
 import type { JobDialog } from './dialog.js'
 import type { PullRequestStatus } from './status.js'
 
-/** The pull request is its change's ticket, unless its address or the cluster's feature level does not allow that. */
-export async function ticketOf(
-  access: AuthorAccess,
-  { url }: PullRequest,
-): Promise<{ readonly ticket?: string }> {
-  if (!isTicket(url)) return {}
-  const { genesis } = await access.cluster()
-  const isAllowed =
-    hasFeature(genesis, 'tickets') || hasFeature(await readLevel(await access.client()), 'tickets')
-  return isAllowed ? { ticket: url } : {}
+/** The pull request is its change's ticket, unless its address does not allow that. */
+export function ticketOf({ url }: PullRequest): { readonly ticket?: string } {
+  return isTicket(url) ? { ticket: url } : {}
 }
 
 const headLine = ({ head }: PullRequest): string => `Head of the pull request: ${head}`

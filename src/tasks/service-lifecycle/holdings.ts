@@ -3,9 +3,7 @@ import {
   defaultPrefixesIn,
   deploymentsPrefix,
   documentsIn,
-  features,
   globsOverlap,
-  hasFeature,
   kindOfPath,
   overlapsSome,
   parsedGlobs,
@@ -20,7 +18,7 @@ import {
 } from '../../core/approval/index.js'
 import { badInput, failure, ignoring } from '../../base/failures.js'
 import type { AuthorAccess } from '../../client/changes/index.js'
-import { readLevel, type CountersignClient } from '../../client/api/index.js'
+import { requireLevel, type CountersignClient } from '../../client/api/index.js'
 import type { EntryView, ServiceCell } from '../../domain/queries/index.js'
 import { decodeEntries, governedAfter, valuesOf } from '../../client/changes/governed-documents.js'
 
@@ -49,14 +47,7 @@ export interface Holdings {
 export async function readHoldings(access: AuthorAccess, name: string): Promise<Holdings> {
   const { person } = await access.author()
   const client = await access.client()
-  if (!hasFeature(await readLevel(client), 'serviceMoves')) {
-    const message = `Retiring and renaming a service need feature level ${features.serviceMoves}.`
-    throw failure(
-      'FEATURE_LEVEL',
-      message,
-      'Raise the level: docs/operating/upgrading.md#upgrade-a-cluster.',
-    )
-  }
+  await requireLevel(client)
   const system = await readSystem(access)
   const { all } = system
   const cells = await readCells(client, name, all)

@@ -1,10 +1,5 @@
 /** Divides the writes of a retirement or a rename into parts that the nodes accept as changes. */
-import {
-  featureLevelMax,
-  isStandingPath,
-  kindOfPath,
-  Readership,
-} from '../../core/approval/index.js'
+import { isStandingPath, kindOfPath, Readership } from '../../core/approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { inBatches, type ChangeRequest } from '../../client/changes/index.js'
 import { splitImport } from '../file-sync/index.js'
@@ -50,5 +45,5 @@ export function inSettingBatches(
 ): readonly (readonly DiffView[])[] {
   const readership = readershipOf(holdings)
   const groups = groupedBy(writes, ({ path }) => readership.of(path).key)
-  return [...groups.values()].flatMap((group) => splitImport(group, featureLevelMax).batches)
+  return [...groups.values()].flatMap((group) => splitImport(group).batches)
 }

@@ -1,6 +1,6 @@
 /** The field in which a person writes and signs a comment, on a change or on one of its paths. */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { features, hasFeature, limits } from '../../core/approval/index.js'
+import { limits } from '../../core/approval/index.js'
 import { escapeLine } from '../../domain/wording/review/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import type { Failure } from '../http.js'
@@ -8,7 +8,6 @@ import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-si
 import { useSigner, type Signer } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Field, submitTo } from '../parts/layout.js'
-import { useFeatureLevel } from '../store.js'
 import type { OpenedChange } from './open-answer.js'
 import { signComment } from './sign-comment.js'
 import { useSignatory, useSignatoryText } from './signatory.js'
@@ -32,24 +31,14 @@ function isAtLimit({ comments = [] }: ChangeView, signer: Signer): boolean {
 /** Reports whether the open key can comment on the change now. */
 export function useMayComment(change: ChangeView): boolean {
   const signer = useSigner()
-  const isOffered = hasFeature(useFeatureLevel(), 'comments')
   const obstacle = useObstacles()('comment', change)
-  return signer !== null && isOffered && obstacle === null && !isAtLimit(change, signer)
+  return signer !== null && obstacle === null && !isAtLimit(change, signer)
 }
 
 /** The end of the discussion: the form, or why there is none. */
 export function NewComment({ shown }: { readonly shown: OpenedChange }) {
   const signer = useSigner()
-  const level = useFeatureLevel()
   const obstacle = useObstacles()('comment', shown.change)
-  if (!hasFeature(level, 'comments')) {
-    return (
-      <p class="quiet small">
-        A comment without a decision needs feature level {features.comments}. This cluster is at
-        level {level}. Until an operator raises it, add your comment when you approve or reject.
-      </p>
-    )
-  }
   if (signer === null) return <CannotSign obstacle={obstacle} to="comment" />
   // The side panel says what is wrong with the key. During an outage the form stays, with what was typed.
   if (obstacle?.kind === 'checking') return null

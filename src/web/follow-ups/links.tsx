@@ -1,9 +1,9 @@
 /** Leads from a change to the changes that can follow it. */
 import {
+  featureLevelMax,
   deploymentsPrefix,
   Effect,
   effectiveRules,
-  hasFeature,
   isOpen,
   isSystemPath,
 } from '../../core/approval/index.js'
@@ -15,7 +15,6 @@ import { useSigner } from '../keys/signer.js'
 import { nodeClient } from '../node-client.js'
 import { linkTo } from '../routes.js'
 import { useSettled } from '../settled.js'
-import { useFeatureLevel } from '../store.js'
 
 export const prefixName = (prefix: string): string => escapeLine(prefix.replace(/^\/|\/$/g, ''))
 
@@ -51,18 +50,17 @@ export function UndoLink({ change }: { readonly change: ChangeView }) {
 /** These are seldom needed, so they are no buttons. */
 export function RareActions({ change }: { readonly change: ChangeView }) {
   const { changeId, kind, paths } = change
-  const featureLevel = useFeatureLevel()
   const hasKey = useSigner() !== null
   const isWaiting = hasKey && kind === 'config' && (isOpen(change) || isMidRollout(change))
   const hasRule = useSettled(async () => {
     if (!isWaiting) return false
     const policies = await readPolicies(nodeClient)
-    const effect = new Effect(paths, { ...policies, featureLevel })
+    const effect = new Effect(paths, { ...policies, featureLevel: featureLevelMax })
     return effectiveRules(policies, { kind: 'emergency', paths, effect }).length > 0
   }, [change.contentDigest, isWaiting].join())
   const mayHurry = hasRule.kind === 'ready' && hasRule.value
   const isRedactable = !isOpen(change) && !paths.some(isSystemPath)
-  const mayRedact = hasKey && isRedactable && hasFeature(featureLevel, 'redactions')
+  const mayRedact = hasKey && isRedactable
   if (!mayHurry && !mayRedact) return null
   return (
     <p class="change-rare">

@@ -45,7 +45,7 @@ export function NewKey({ terms, status, onKept }: NewKeyProps) {
       takeSigner(signer)
     })
   }
-  const obstacle = passkeyObstacle(status)
+  const obstacle = passkeyObstacle()
   const offersBrowserKey = obstacle !== null || failure !== null
   return (
     <Panel title="Create your key">

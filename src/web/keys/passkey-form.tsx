@@ -1,5 +1,4 @@
 import { useState } from 'preact/hooks'
-import { features, hasFeature } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { fetchJson } from '../http.js'
 import { pageOf } from '../nodes/other-pages.js'
@@ -15,22 +14,14 @@ export function UsePasskey() {
   if (status === undefined) return null
   return (
     <Panel title="Passkey or security key">
-      {passkeyObstacle(status) ?? <PasskeyForm status={status} />}
+      {passkeyObstacle() ?? <PasskeyForm status={status} />}
     </Panel>
   )
 }
 
 /** Says why no passkey can work on this page, or returns null. */
-export function passkeyObstacle({ cluster: { featureLevel } }: StatusView) {
+export function passkeyObstacle() {
   const here = new URL(location.href)
-  if (!hasFeature(featureLevel, 'authenticators')) {
-    return (
-      <p>
-        Passkeys need feature level {features.authenticators}. This cluster is at level{' '}
-        {featureLevel}.
-      </p>
-    )
-  }
   if (!('PublicKeyCredential' in window)) return <p>This browser does not support passkeys.</p>
   if (takesPasskeys(here)) return null
   const named = byName(here)

@@ -1,5 +1,4 @@
 /** Passkeys and security keys, through the browser's WebAuthn. Each call asks the person for a touch. */
-import { laterSignature } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   decodePersonKey,
@@ -80,11 +79,7 @@ export async function createPasskey(request: NewPasskey): Promise<Passkey> {
 }
 
 /** `message` holds the bytes that a plain key would sign. Throws CANCELLED or KEY_USE. */
-export async function signWithPasskey(
-  passkey: Passkey,
-  message: Uint8Array,
-  featureLevel: number,
-): Promise<Uint8Array> {
+export async function signWithPasskey(passkey: Passkey, message: Uint8Array): Promise<Uint8Array> {
   const { algorithm } = passkey
   const credential = await touched([passkey], sha256(message))
   const response = credential.response as AuthenticatorAssertionResponse
@@ -99,12 +94,8 @@ export async function signWithPasskey(
   })
   const { publicKey } = decoded(passkey)
   const misfit = whyAssertionMisfits(publicKey, signature)
-  const later = laterSignature(publicKey, signature, featureLevel)
-  if (misfit === null && later === null) return signature
-  const next = misfit === null ? ' Use another browser, or have the feature level raised.' : ''
-  throw unusable(
-    `The nodes would refuse this signature: ${misfit ?? later ?? ''}. Nothing was sent.${next}`,
-  )
+  if (misfit === null) return signature
+  throw unusable(`The nodes would refuse this signature: ${misfit}. Nothing was sent.`)
 }
 
 /** Finds out which passkey the person has at hand, by having it sign a random challenge that is then discarded. */

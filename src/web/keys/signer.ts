@@ -1,11 +1,9 @@
 /** The key that this browser signs with. No script can read the private key. */
-import { featureLevelMax } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Composed } from '../../client/api/in-browser.js'
 import { envelopeToJson, pae, toBase64, type Json } from '../../core/signing/index.js'
 import { failureOf, postJson, type Settled } from '../http.js'
 import { createState } from '../state.js'
-import { currentFeatureLevel } from '../store.js'
 import { signWithPasskey, type Passkey } from './passkey.js'
 
 export type Signer = Holder & (BrowserKey | AuthenticatorKey)
@@ -148,7 +146,7 @@ export async function signatureOf(
 ): Promise<Uint8Array> {
   return passkey === undefined
     ? new Uint8Array(await crypto.subtle.sign('Ed25519', privateKey, bytes as BufferSource))
-    : signWithPasskey(passkey, bytes, currentFeatureLevel() ?? featureLevelMax)
+    : signWithPasskey(passkey, bytes)
 }
 
 export async function send(message: Composed<object>, signer: Signer): Promise<Settled<Submitted>> {

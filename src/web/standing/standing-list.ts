@@ -1,25 +1,19 @@
 /** Keeps the node's list of standing approvals and temporary changes current. */
-import { hasFeature } from '../../core/approval/index.js'
 import type { StandingList, StandingView } from '../../domain/queries/index.js'
 import { useAnswer, type Answer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { useBeat } from '../parts/time.js'
-import { useFeatureLevel, useLive } from '../store.js'
+import { useLive } from '../store.js'
 
 /** An approval expires, and its uses return at midnight, without a log entry. */
 const refreshMs = 60_000
 
 export function useStandingList(): Answer<StandingList> {
-  const level = useFeatureLevel()
-  const isOffered = hasFeature(level, 'standingApprovals')
   const news = useLive(
     ({ nodeState }) => nodeState && `${nodeState.version} ${nodeState.status.logTimeMs}`,
   )
   const version = [news, useSigner()?.keyId, useBeat(refreshMs)].join()
-  const answer = useAnswer<StandingList>(isOffered ? '/standing' : null, version)
-  return isOffered || level === 0
-    ? answer
-    : { kind: 'ready', value: { approvals: [], temporary: [] } }
+  return useAnswer<StandingList>('/standing', version)
 }
 
 /** After a rollback or an incident the previous values can still be chosen, and only the nodes know which those are. */

@@ -7,7 +7,6 @@ import {
   defaultPerDay,
   readChoosers,
   readStandingApprovals,
-  requireStandingLevel,
   type NamedStanding,
   type TermOptions,
 } from '../../client/changes/index.js'
@@ -36,8 +35,7 @@ export interface Subject {
   readonly taken: readonly string[]
 }
 
-export async function readSubject({ path: asked, renew }: Query, level: number): Promise<Subject> {
-  requireStandingLevel(level)
+export async function readSubject({ path: asked, renew }: Query): Promise<Subject> {
   const [all, { groups, people }] = await Promise.all([
     readStandingApprovals(nodeClient),
     readChoosers(nodeClient),

@@ -17,7 +17,6 @@ import { TwoSteps } from '../parts/two-steps.js'
 import { shortTimeText } from '../parts/units.js'
 import { linkTo, type Query } from '../routes.js'
 import { useAttempt, useSettled } from '../settled.js'
-import { useFeatureLevel } from '../store.js'
 import { ComposedProposal } from '../values/composed-proposal.js'
 import { ProposalForm } from '../values/proposal-form.js'
 import { SwitchFields } from './switch-fields.js'
@@ -25,7 +24,6 @@ import { draftOf, optionsOf, readSubject, type Subject, type SwitchDraft } from 
 
 export function Switch({ query }: { readonly query: Query }) {
   const { path, renew, remove } = query
-  const level = useFeatureLevel()
   if (remove !== undefined) return <Removal name={remove} />
   return (
     <>
@@ -35,11 +33,7 @@ export function Switch({ query }: { readonly query: Query }) {
       >
         {path !== undefined && <code>{escapeLine(path)}</code>}
       </PageHeader>
-      {(path ?? renew) === undefined ? (
-        <PathForm />
-      ) : (
-        level > 0 && <Started {...{ query, level }} />
-      )}
+      {(path ?? renew) === undefined ? <PathForm /> : <Started query={query} />}
     </>
   )
 }
@@ -104,8 +98,8 @@ function PathForm() {
   )
 }
 
-function Started({ query, level }: { readonly query: Query; readonly level: number }) {
-  const subject = useSettled(() => readSubject(query, level), useSigner()?.keyId ?? '')
+function Started({ query }: { readonly query: Query }) {
+  const subject = useSettled(() => readSubject(query), useSigner()?.keyId ?? '')
   return (
     <Answered answer={subject}>
       {(found) => <SwitchForm subject={found} isKill={query['kind'] === 'kill'} />}

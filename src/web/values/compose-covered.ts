@@ -1,5 +1,4 @@
 /** Composes and previews a request as a choice under a standing approval if one covers it, and else as an ordinary change. */
-import { hasFeature } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   composeProposal,
@@ -16,7 +15,6 @@ import type { PreviewAnswer } from '../../server/api/admin/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { preview } from '../keys/preview.js'
 import type { Signer } from '../keys/signer.js'
-import { currentFeatureLevel } from '../store.js'
 import { valueIn } from '../settled.js'
 import { withRequiredStages } from './required-stages.js'
 
@@ -44,10 +42,7 @@ export interface Covered {
 
 export async function composeCovered(request: Request, composing: Composing): Promise<Covered> {
   const { signer, replaced, isOrdinary, client } = composing
-  const mayBeChoice =
-    !isOrdinary &&
-    replaced === undefined &&
-    hasFeature(currentFeatureLevel() ?? 0, 'standingApprovals')
+  const mayBeChoice = !isOrdinary && replaced === undefined
   const { uses, misses } = mayBeChoice
     ? await findUses(client, request, signer.person, { namesOutdated: false })
     : { uses: [], misses: [] }

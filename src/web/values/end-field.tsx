@@ -1,7 +1,6 @@
 /** The time after which a proposed change ends by itself. */
-import { durationText, hasFeature, limits, parseDuration } from '../../core/approval/index.js'
+import { durationText, limits, parseDuration } from '../../core/approval/index.js'
 import { Field } from '../parts/layout.js'
-import { useFeatureLevel } from '../store.js'
 
 export function endProblem(lasts: string): string | null {
   const ms = parseDuration(lasts.trim()) ?? 0
@@ -18,7 +17,6 @@ export function EndField({
   readonly isChecked: boolean
   readonly change: (lasts: string) => void
 }) {
-  if (!hasFeature(useFeatureLevel(), 'temporaryChanges')) return null
   const problem = isChecked ? endProblem(lasts) : null
   return (
     <Field

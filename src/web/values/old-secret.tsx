@@ -52,14 +52,13 @@ interface Answered {
 }
 
 export function withRotation(request: ProposalRequest, { oldSecret }: Answered): ProposalRequest {
-  const hasRollbacks = hasFeature(currentFeatureLevel() ?? Infinity, 'rollback')
   if (
     oldSecret === 'valid' &&
     keepsOldSecret(definedFields(request, ['rollback', 'stages', 'lasts']))
   )
     return request
   const plan = oldSecret === 'valid' ? 'inverse' : 'none'
-  return hasRollbacks ? { ...request, rollback: { plan } } : request
+  return { ...request, rollback: { plan } }
 }
 
 export function OldSecretField({

@@ -1,7 +1,7 @@
 /** The ticket of a proposal. It is asked for as soon as a typed path falls under a rule that requires one. */
 import {
+  featureLevelMax,
   effectiveRules,
-  hasFeature,
   isPath,
   isTicket,
   kindOfPath,
@@ -12,13 +12,11 @@ import {
 import { readPolicies, type ProposalRequest } from '../../client/api/in-browser.js'
 import { escapeLine, plainWords } from '../../domain/wording/review/index.js'
 import { Field } from '../parts/layout.js'
-import { useFeatureLevel } from '../store.js'
 import { nodeClient } from '../node-client.js'
 import { useSettled } from '../settled.js'
 import type { Draft } from './prepare.js'
 
 export interface TicketNeed {
-  readonly isOffered: boolean
   readonly isRequired: boolean
   /** Why the typed ticket, or its absence, would be refused. */
   readonly problem: string | null
@@ -26,26 +24,21 @@ export interface TicketNeed {
 
 /** The policies may be unreadable or out of date, so this only advises. The preview says what the nodes require. */
 export function useTicketNeed(draft: Draft, fixed: ProposalRequest): TicketNeed {
-  const featureLevel = useFeatureLevel()
-  const isOffered = hasFeature(featureLevel, 'tickets')
-  const policies = useSettled(
-    async () => (isOffered ? readPolicies(nodeClient) : null),
-    String(isOffered),
-  )
+  const policies = useSettled(() => readPolicies(nodeClient), '')
   const paths = [...fixed.ops, ...draft.edits].map(({ path }) => path).filter(isPath)
   const ordinary = kindOfPath(paths[0] ?? '/') ?? 'config'
   const kind = fixed.target ? 'rollback' : draft.isEmergency ? 'emergency' : ordinary
   const rules =
-    policies.kind === 'ready' && policies.value !== null
+    policies.kind === 'ready'
       ? effectiveRules(policies.value, {
           kind,
           paths,
-          effect: new Effect(paths, { ...policies.value, featureLevel }),
+          effect: new Effect(paths, { ...policies.value, featureLevel: featureLevelMax }),
         })
       : []
   const ticket = draft.ticket.trim()
   const missing = ticketRefusal(rules, { kind })
-  const need = { isOffered, isRequired: missing !== null }
+  const need = { isRequired: missing !== null }
   if (ticket !== '' && !isTicket(ticket)) return { ...need, problem: notTicket }
   const refused = ticket === '' ? missing : ticketRefusal(rules, { kind, ticket })
   return { ...need, problem: refused && escapeLine(plainWords(refused.message)) }
@@ -55,7 +48,7 @@ const notTicket = `Paste the ticket's address from your browser. It must use HTT
 
 export function TicketField({
   ticket,
-  need: { isOffered, isRequired, problem },
+  need: { isRequired, problem },
   isChecked,
   change,
 }: {
@@ -64,7 +57,6 @@ export function TicketField({
   readonly isChecked: boolean
   readonly change: (ticket: string) => void
 }) {
-  if (!isOffered) return null
   const shown = isChecked ? problem : null
   return (
     <Field

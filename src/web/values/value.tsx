@@ -1,5 +1,5 @@
 /** The view of one path: its current value, open proposals, and every write with its approvers. */
-import { hasFeature, isLayoutPath, isSystemPath, restoreId } from '../../core/approval/index.js'
+import { isLayoutPath, isSystemPath, restoreId } from '../../core/approval/index.js'
 import {
   escapeLine,
   flagSentencesOf,
@@ -21,7 +21,6 @@ import { ValueDiff } from '../parts/value-diff.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
 import { ServicesOfPath } from '../services/links.js'
 import { InForce } from '../standing/in-force.js'
-import { useFeatureLevel } from '../store.js'
 import { FreezeNotice } from '../timeline/freezes.js'
 import { useValuesVersion } from '../settled.js'
 import { PathTrail } from './path-trail.js'
@@ -42,7 +41,6 @@ export function Value({ query: { path = '', before } }: { readonly query: Query 
   const latest = newest.kind === 'ready' ? newest.value.writes[0] : undefined
   const isSet = latest !== undefined && latest.content.kind !== 'deleted'
   const isSealed = latest?.content.kind === 'sealed'
-  const hasStanding = hasFeature(useFeatureLevel(), 'standingApprovals')
   return (
     <>
       <PageHeader
@@ -61,7 +59,7 @@ export function Value({ query: { path = '', before } }: { readonly query: Query 
                   Propose to delete
                 </a>
               )}
-              {isSet && !isSealed && hasStanding && isSetting(path) && (
+              {isSet && !isSealed && isSetting(path) && (
                 <a class="button" href={linkTo(['switch'], { path })}>
                   Create a switch …
                 </a>

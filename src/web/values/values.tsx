@@ -1,6 +1,5 @@
 /** Browses the configuration by folder, or searches it. All choices are kept in the URL. */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { hasFeature } from '../../core/approval/index.js'
 import { escapeLine } from '../../domain/wording/review/index.js'
 import type { FolderRow, ValueRow, ValuesAnswer } from '../../server/api/admin/index.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
@@ -13,7 +12,6 @@ import { Table, type Column } from '../parts/table.js'
 import { Age } from '../parts/time.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
 import { ServicesOfPath } from '../services/links.js'
-import { useFeatureLevel } from '../store.js'
 import { covers, FreezeNotice, useFreezes } from '../timeline/freezes.js'
 import { useValuesVersion } from '../settled.js'
 import { PasteLink, takesFiles } from './paste/paste-link.js'
@@ -34,7 +32,6 @@ export function Values({ query }: { readonly query: Query }) {
   const chosen = { prefix, q, in: within, after }
   const { answer, isSearching } = useListing(chosen)
   const isRoot = prefix === '/'
-  const hasStanding = hasFeature(useFeatureLevel(), 'standingApprovals')
   return (
     <>
       <PageHeader
@@ -49,7 +46,7 @@ export function Values({ query }: { readonly query: Query }) {
         }
         actions={
           <>
-            {hasStanding && !isRoot && (
+            {!isRoot && (
               <a class="button" href={linkTo(['standing'], { q: prefix })}>
                 Switches here
               </a>

@@ -116,16 +116,28 @@ await t.test('a member that cluster.json lacks is named, with what to do', async
   )
 })
 
-await t.test('only a cluster below the newest level is told what it would gain', async (t) => {
-  t.teardown(() => {
-    featureLevel = featureLevelMax
-  })
-  t.notMatch((await statusWith('leader')).stdout, 'Raising')
-  featureLevel = 13
-  const { stdout } = await statusWith('leader')
-  t.match(stdout, /adds:\n +14 +comments and tickets\n +15 +security: /)
-  t.match(stdout, `countersign propose --set /sys/cluster/featureLevel=${featureLevelMax} --title`)
-})
+await t.test(
+  'a cluster below the newest level is told to raise it, and below 18 it is not healthy',
+  async (t) => {
+    t.teardown(() => {
+      featureLevel = featureLevelMax
+    })
+    t.notMatch((await statusWith('leader')).stdout, 'Raising')
+    featureLevel = 18
+    t.match(
+      (await statusWith('leader', 'follower', 'follower')).stdout,
+      /^Healthy[^]*Feature level 19 adds/,
+    )
+    featureLevel = 17
+    const { stdout } = await statusWith('leader', 'follower', 'follower')
+    t.match(stdout, /^The nodes work, but weaker rules hold at feature level 17\./)
+    t.notMatch(stdout, 'Healthy')
+    t.match(
+      stdout,
+      `countersign propose --set /sys/cluster/featureLevel=${featureLevelMax} --title`,
+    )
+  },
+)
 
 await t.test('nodes with different builds are named, and the cluster stays healthy', async (t) => {
   t.teardown(() => {

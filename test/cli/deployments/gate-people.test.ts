@@ -141,7 +141,6 @@ await t.test('where that does not hold, the approvers read it', async (t) => {
     [latest, github('eve'), /No person has the account github:eve, so its owner can approve/],
     [latest, { JENKINS_URL: 'x' }, /does not say who started it/],
     [latest, {}, /does not say who started it/],
-    [older, github('bob'), /Requested by github:bob\. Below feature level 11, that person can/],
   ] as const
   for (const [at, [cluster, environment, caveat]] of cases.entries()) {
     const changeId = idOf(await cluster.gate(`caveat ${at}`, [], environment))

@@ -111,7 +111,7 @@ await t.test('below feature level 10 the refusal names the level', async (t) => 
   await as('bob', 'key new --from-ssh')
   for (const line of ['key add bob', vault()]) {
     const { stderr } = await as('alice', `${line} --yes`)
-    t.match(stderr, /need feature level 10[^]*\/sys\/cluster\/featureLevel=10/)
+    t.match(stderr, /level 9 is too low[^]*\/sys\/cluster\/featureLevel=19/)
   }
 })
 

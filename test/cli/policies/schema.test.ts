@@ -7,7 +7,6 @@ import { readRepositoryFile } from '../../support/repository.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
-import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
 
 const [, example = ''] =
   /```yaml\n([^]*?)```/.exec(readRepositoryFile('docs/guides/schemas.md')) ?? []
@@ -130,19 +129,6 @@ await t.test('a value that nodes would give up on does not pass', async (t) => {
   await writeFile(path.join(workingDirectory, 'long.json'), `"${'a'.repeat(30_000)}"`)
   const { stderr } = await cs('schema', 'check', 'dear.json', '--value', 'long.json')
   t.match(stderr, /long.json: the value takes more than 200000 steps/)
-})
-
-await t.test('a cluster below level 12 is named as the obstacle', async (t) => {
-  await run(['init', '--example', '--dir', 'old'], { workingDirectory })
-  await lowerLevel(path.join(workingDirectory, 'old'), 11)
-  const old = { workingDirectory, client: await loneMachine(path.join(workingDirectory, 'old')) }
-  const check = (file: string) => run(['schema', 'check', file, '--dir', 'old'], old)
-  t.match((await check('chart/document.yaml')).stderr, /needs feature level 12.*at level 11/)
-  const proposing = ['propose', '--as', 'alice', '--title', 't', '--yes', '--dir', 'old']
-  t.match(await run([...proposing, '--set-file', '/sys/schemas/shop=shop/document.yaml'], old), {
-    exit: 0,
-    stderr: 'defaults of the chart are left out',
-  })
 })
 
 await t.test('the command and the cluster agree about an imported values file', async (t) => {

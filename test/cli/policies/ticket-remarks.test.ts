@@ -4,20 +4,18 @@ import t from 'tap'
 import { founders } from '../../support/state-machine/audit-harness.js'
 import { genesisOf, policy } from '../../support/state-machine/harness.js'
 import { run } from '../terminal.js'
+import { featureLevelMax } from '../../../src/core/approval/index.js'
 
-for (const [featureLevel, prefix, told] of [
-  [14, 'https://git.example/acme/', /^$/],
-  [14, 'https://git.example', /^$/],
-  [14, 'https://git.example/acme', /ticket: \S+acme also allows \S+acme-other/],
-  [
-    13,
-    'https://git.example/acme/',
-    /ticket: the rule needs feature level 14, and the cluster is at 13/,
-  ],
+for (const [prefix, told] of [
+  ['https://git.example/acme/', /^$/],
+  ['https://git.example', /^$/],
+  ['https://git.example/acme', /ticket: \S+acme also allows \S+acme-other/],
 ] as const) {
-  await t.test(`${prefix} at level ${featureLevel}`, async (t) => {
+  await t.test(prefix, async (t) => {
     const workingDirectory = t.testdir({
-      'genesis.json': JSON.stringify(genesisOf({ genesis: { featureLevel, nodes: founders } })),
+      'genesis.json': JSON.stringify(
+        genesisOf({ genesis: { featureLevel: featureLevelMax, nodes: founders } }),
+      ),
       'web.yaml': JSON.stringify(policy({ id: 'web', paths: ['/prod/**'], ticket: [prefix] })),
     })
     const words = ['policy', 'check', 'web.yaml', '--genesis', 'genesis.json']

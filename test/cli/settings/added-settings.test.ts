@@ -5,14 +5,12 @@ import path from 'node:path'
 import t from 'tap'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
-import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
 
 const workingDirectory = t.testdir()
 
-async function foundedAt(level: number) {
-  const dir = `level${level}`
+async function foundCluster() {
+  const dir = 'c'
   await run(['init', '--example', '--dir', dir], { workingDirectory })
-  await lowerLevel(path.join(workingDirectory, dir), level)
   const client = await loneMachine(path.join(workingDirectory, dir))
   const cli = (line: string) =>
     run([...line.split(' '), '--dir', dir], { workingDirectory, client })
@@ -50,7 +48,7 @@ async function foundedAt(level: number) {
   return { client, cli, placed, propose, approve, change, stateOf, get }
 }
 
-const { client, cli, placed, propose, approve, change, stateOf, get } = await foundedAt(16)
+const { client, cli, placed, propose, approve, change, stateOf, get } = await foundCluster()
 
 await t.test('both changes become active, and one is rolled back alone', async (t) => {
   const file = (hers: string, his: string): string =>
@@ -144,28 +142,3 @@ await t.test('no position names a setting with other readers', async (t) => {
     /different readers/,
   )
 })
-
-await t.test(
-  'where older readers can follow, the second author is warned, and a copy keeps both',
-  async (t) => {
-    const older = await foundedAt(15)
-    for (const [name, a, b, c] of [
-      ['sorted', 'a', 'b', 'c'],
-      ['unsorted', 'c', 'b', 'a'],
-    ] as const) {
-      const file = (hers: string, his: string): string => `${a}: 1\n${hers}${b}: 1\n${his}${c}: 1\n`
-      const [hers, his, yaml] = ['idle: no\n', 'zone: 1.0\n', `${name}.yaml`]
-      await older.approve(await older.propose('alice', yaml, file('', '')))
-      const first = await older.propose('alice', yaml, file(hers, ''))
-      const { stderr } = await older.cli(
-        `import ${older.placed('bob', yaml, file('', his))} --as bob --dry-run`,
-      )
-      t.match(stderr, /warning: change \w+ also writes the layout/)
-      const second = await older.propose('bob', yaml, file('', his))
-      await older.approve(first)
-      t.equal(await older.stateOf(second), 'STALE')
-      await older.change(`--like ${second}`)
-      t.equal(await older.get(`${name}/`), file(hers, his))
-    }
-  },
-)

@@ -2,13 +2,17 @@
 /** An import is one change, and says so if it cannot be. */
 import path from 'node:path'
 import t from 'tap'
-import { changeLimits, commandBytesMaxFor, limits } from '../../../src/core/approval/index.js'
+import {
+  featureLevelMax,
+  changeLimits,
+  commandBytesMaxFor,
+  limits,
+} from '../../../src/core/approval/index.js'
 import { opOf, splitImport } from '../../../src/tasks/file-sync/index.js'
 import { composePropose, generateIdentity } from '../../../src/client/api/index.js'
 import type { DiffView } from '../../../src/domain/queries/index.js'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
-import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
 
 const settings = (count: number): string =>
   Array.from({ length: count }, (_, n) => `POOL_${n}=${n}\n`).join('')
@@ -20,17 +24,16 @@ const workingDirectory = t.testdir({
   'many.env': settings(400),
 })
 
-async function clusterAt(level: number) {
-  const dir = ['--dir', `c${level}`]
+async function foundCluster() {
+  const dir = ['--dir', 'c']
   await run(['init', '--example', ...dir], { workingDirectory })
-  await lowerLevel(path.join(workingDirectory, `c${level}`), level)
-  const client = await loneMachine(path.join(workingDirectory, `c${level}`))
+  const client = await loneMachine(path.join(workingDirectory, 'c'))
   return (line: string, person = 'alice') =>
     run([...line.split(' '), '--as', person, ...dir], { workingDirectory, client })
 }
 
 await t.test('a file, its secret and its layout are one change', async (t) => {
-  const cli = await clusterAt(15)
+  const cli = await foundCluster()
   const split = await cli('import many.env --below /prod/a/ --per-change 300 --dry-run')
   t.match(split.stdout, /2 separate changes[^]*Without --per-change/)
   const service = await cli(
@@ -42,15 +45,6 @@ await t.test('a file, its secret and its layout are one change', async (t) => {
   t.match(json.result, { changes: { length: 1, 0: { paths: 402 } }, separateChanges: undefined })
 })
 
-await t.test('an older level splits only what does not fit, and says so first', async (t) => {
-  const cli = await clusterAt(14)
-  const { json } = await cli('import some.env --below /prod/a/ --yes --json')
-  t.match(json.result, { changes: { length: 1, 0: { paths: 113 } } })
-  const unconfirmed = await cli('import many.env --below /prod/b/')
-  t.match(unconfirmed.stderr, /5 separate changes[^]*Feature level 15 raises/)
-  t.notMatch(unconfirmed.stdout, 'OPEN')
-})
-
 await t.test('a change holds as much as it may, and not more', async (t) => {
   const values = (count: number, bytes: number, pathBytes = 0): readonly DiffView[] =>
     Array.from({ length: count }, (_, n) => ({
@@ -58,8 +52,8 @@ await t.test('a change holds as much as it may, and not more', async (t) => {
       modRevision: Number.MAX_SAFE_INTEGER,
       after: { kind: 'value', value: 'x'.repeat(bytes) },
     }))
-  const sizes = (given: readonly DiffView[], level: number, most?: number) =>
-    splitImport(given, level, most).batches.map((batch) => {
+  const sizes = (given: readonly DiffView[], most?: number) =>
+    splitImport(given, most).batches.map((batch) => {
       const { bytes, detached } = composePropose({
         clusterId: 'c'.repeat(64),
         person: 'p'.repeat(63),
@@ -70,20 +64,17 @@ await t.test('a change holds as much as it may, and not more', async (t) => {
         base: batch.map(({ path, modRevision }) => ({ path, modRevision })),
       })
       const beside = detached.reduce((sum, part) => sum + part.length, 0)
-      t.ok(bytes.length <= changeLimits(level).bodyBytesMax, 'the body has room')
+      t.ok(bytes.length <= changeLimits(featureLevelMax).bodyBytesMax, 'the body has room')
       t.ok(bytes.length + beside <= commandBytesMaxFor(bytes), 'the message has room')
       return batch.length
     })
-  t.same(sizes(values(2000, 100, 100), 15), [2000])
-  t.same(sizes(values(2501, 1), 15), [2500, 1])
-  t.equal(sizes(values(2500, 100, 100), 15).length, 2)
-  t.equal(sizes(values(600, 1), 14, 1000).length, 3)
-  t.same(sizes(values(5, 1), 15, 2), [2, 2, 1])
-  t.same(sizes(values(5, 8000), 14), [4, 1], 'values in the body')
-  t.same(sizes(values(5, 8000), 15, 100), [4, 1], 'small parts suit older readers')
-  t.same(sizes(values(5, 400_000), 15), [2, 2, 1], 'values beside it')
+  t.same(sizes(values(2000, 100, 100)), [2000])
+  t.same(sizes(values(2501, 1)), [2500, 1])
+  t.equal(sizes(values(2500, 100, 100)).length, 2)
+  t.same(sizes(values(5, 1), 2), [2, 2, 1])
+  t.same(sizes(values(5, 400_000)), [2, 2, 1], 'values beside it')
   t.equal(
-    splitImport(values(1, 2_000_000), 15).batches.length,
+    splitImport(values(1, 2_000_000)).batches.length,
     1,
     'too large for any: the nodes say so',
   )

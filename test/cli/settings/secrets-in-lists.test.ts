@@ -4,8 +4,6 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { LiveConfig } from '../../../src/client/library/config.js'
-import { readSettings } from '../../../src/tasks/file-sync/index.js'
-import { shapeForCluster } from '../../../src/tasks/file-sync/read/shape-for-cluster.js'
 import { valueOf } from '../../../src/client/api/index.js'
 import { SecretOpener } from '../../../src/client/api/secrets/secret-opener.js'
 import { OpenedSecrets } from '../../../src/client/replica/index.js'
@@ -230,15 +228,3 @@ await t.test(
     t.equal(await readFile(inFolder('f.yaml'), 'utf8'), both)
   },
 )
-
-await t.test('where older readers may follow, only its author splits a list', async (t) => {
-  const read = await readSettings(inFolder('shop.yaml'), { below: '/prod/shop/', levels: Infinity })
-  const sealFor = () => Promise.resolve([{ name: 'shop', recipient: '' }])
-  const paths = async (foundedAt: number, ...named: string[]) =>
-    (await shapeForCluster(client, read, [], { foundedAt, sealFor, secret: new Set(named) })).map(
-      (one) => one.path,
-    )
-  t.same(await paths(16), [list, token])
-  t.same(await paths(15), [list])
-  t.same(await paths(15, token), [list, token])
-})

@@ -141,20 +141,3 @@ await t.test('a job that prunes fails if a skipped file keeps values alive', asy
   t.match((await run('config --prune')).json.error, left)
   succeeded(await run('config --prune --use-cluster b'))
 })
-
-await t.test('a job that prunes fails on a layout that it may not write', async (t) => {
-  const old = await Shop.open(path.join(folder, 'ruled'), 13)
-  const job = await old.copy('alice', '/prod/j/', 'shop.yaml')
-  await job.write('c: 1\nb: 1\na: 1\n')
-  await old.approve(await job.propose())
-  const rules = [{ id: 'a', paths: ['/prod/j/a'], need: [{ count: 2, group: 'operators' }] }]
-  await old.change(`--set /sys/policies/narrow=${JSON.stringify({ format: 1, rules })}`)
-  await job.write('b: 1\nc: 1\na: 1\n')
-  for (const where of [{}, {}, inPipeline]) {
-    t.match(await job.run('import --yes --prune', where), {
-      exit: 1,
-      stderr: /DRIFTED.*~layout[^]*--no-keep-order/,
-    })
-  }
-  succeeded(await job.run('import --yes --prune --no-keep-order'))
-})

@@ -82,16 +82,15 @@ await t.test('a unit whose trials sign nothing says so once, and hands over', as
   t.match(notes[0], /broke off.*The disk is full/)
 })
 
-await t.test('old nodes and a low feature level give one note', async (t) => {
+await t.test('an upstream that has no trials gives one note', async (t) => {
   const events = new EventEmitter()
-  const codes = ['MALFORMED_REQUEST', 'FEATURE_LEVEL'] as const
   let calls = 0
   const leaseTrials = (): Promise<never> => {
-    if (calls === 1) setImmediate(() => events.emit('refused twice'))
-    return Promise.reject(new CountersignError(codes[calls++] ?? 'FEATURE_LEVEL', 'No.'))
+    if (calls++ === 1) setImmediate(() => events.emit('refused twice'))
+    return Promise.reject(new CountersignError('MALFORMED_REQUEST', 'No.'))
   }
   const notes = startUnit(t, { leaseTrials }, () => Promise.resolve())
   await once(events, 'refused twice')
   t.equal(notes.length, 1)
-  t.match(notes[0], /feature level 16/)
+  t.match(notes[0], /the nodes themselves/)
 })

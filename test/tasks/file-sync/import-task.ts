@@ -30,16 +30,15 @@ export async function taskOf(
 ): Promise<ImportTask> {
   const file = path.join(folder, source)
   await writeFile(file, text)
-  const { clusterId, genesis } = await access.cluster()
+  const { clusterId } = await access.cluster()
   const state = await LocalState.open(undefined)
   return {
     request: {
       settings: await readSettings(file, { below, levels: Infinity }),
       leftOut: [],
       author: await access.author(),
-      foundedAt: genesis.featureLevel,
       prune: false,
-      order: { asked: false, isNewCluster: true },
+      keepOrder: false,
       origin: { below, source },
       sealFor: () => Promise.resolve([]),
       sealedFor: unexpected,

@@ -46,9 +46,8 @@ function plan(cluster: Cluster, file: string, more: Partial<Comparing> = {}) {
     settings,
     entries,
     differences: values,
-    order: { asked: undefined, isNewCluster: true, hasPositions: true },
+    keepOrder: undefined,
     governed: { policies: () => [] },
-    level: 16,
     readership: new Readership([], []),
     ...more,
   })
@@ -100,29 +99,26 @@ await t.test('an order is merged three ways', async (t) => {
 })
 
 await t.test("only the author's own order and spelling are proposed", async (t) => {
-  for (const hasPositions of [true, false]) {
-    for (const [base, theirs, file, merged, warnings] of [
-      ['c b a', 'a c b', 'c b a', 'a c b', 0],
-      ['c b a', 'a b c', 'c b x a', 'a b x c', 0],
-      ['c b=no a', 'c b="no" a', 'a c b=no', 'a c b="no"', 0],
-      ['c b="no" a', 'c b=no a', 'a c b="no"', 'a c b=no', 0],
-      ['c b=no a', 'a c b=no', 'c b="no" a', 'a c b="no"', 0],
-      ['s.b s.a r.b r.a', 's.a s.b r.b r.a', 's.b s.a r.a r.b', 's.a s.b r.a r.b', 0],
-      ['d c b a', 'd on=no c b a', 'd c a b', 'd on=no c a b', 0],
-      ['c b a', 'b c a', 'c a b', 'c a b', 1],
-      ['c b a', 'b c a', 'b c a', 'b c a', 0],
-    ] as const) {
-      const cluster = imported(base, theirs)
-      const order = { asked: undefined, isNewCluster: true, hasPositions }
-      const { writes, remarks } = plan(cluster, file, { base: baseOf(base, file), order })
-      t.equal(
-        delivered(applied(cluster, writes)),
-        delivered(imported(merged)),
-        `${theirs} and ${file}`,
-      )
-      t.equal(writes.length === 0, merged === theirs)
-      t.equal(remarks.filter((line) => line.startsWith('warning:')).length, warnings)
-    }
+  for (const [base, theirs, file, merged, warnings] of [
+    ['c b a', 'a c b', 'c b a', 'a c b', 0],
+    ['c b a', 'a b c', 'c b x a', 'a b x c', 0],
+    ['c b=no a', 'c b="no" a', 'a c b=no', 'a c b="no"', 0],
+    ['c b="no" a', 'c b=no a', 'a c b="no"', 'a c b=no', 0],
+    ['c b=no a', 'a c b=no', 'c b="no" a', 'a c b="no"', 0],
+    ['s.b s.a r.b r.a', 's.a s.b r.b r.a', 's.b s.a r.a r.b', 's.a s.b r.a r.b', 0],
+    ['d c b a', 'd on=no c b a', 'd c a b', 'd on=no c a b', 0],
+    ['c b a', 'b c a', 'c a b', 'c a b', 1],
+    ['c b a', 'b c a', 'b c a', 'b c a', 0],
+  ] as const) {
+    const cluster = imported(base, theirs)
+    const { writes, remarks } = plan(cluster, file, { base: baseOf(base, file) })
+    t.equal(
+      delivered(applied(cluster, writes)),
+      delivered(imported(merged)),
+      `${theirs} and ${file}`,
+    )
+    t.equal(writes.length === 0, merged === theirs)
+    t.equal(remarks.filter((line) => line.startsWith('warning:')).length, warnings)
   }
 })
 

@@ -1,9 +1,7 @@
 import t from 'tap'
-import { featureLevelMax } from '../../../src/core/approval/index.js'
 import { readPasted } from '../../../src/tasks/file-sync/index.js'
 
-const read = (text: string) =>
-  readPasted(text, undefined, { below: '/a/', foundedAt: featureLevelMax })
+const read = (text: string) => readPasted(text, undefined, '/a/')
 
 await t.test('a text without a name is read in the only format that fits', (t) => {
   for (const [text, format, paths] of [

@@ -239,7 +239,6 @@ await t.test('a list and its parts are never in different changes', async (t) =>
   const paths = ['/s/a', '/s/l', '/s/l-2', '/s/l/~sealed/0']
   const { batches } = splitImport(
     paths.map((path) => ({ path, modRevision: 1 })),
-    16,
     2,
   )
   t.same(

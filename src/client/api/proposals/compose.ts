@@ -1,6 +1,8 @@
 /** Turns a request into a message that is ready to be signed, based on the current values. */
 import { withIdToken } from '../../../base/stored-marks.js'
 import {
+  features,
+  listOfPart,
   abortOnlyPlan,
   hasFeature,
   isId,
@@ -18,20 +20,20 @@ import { decodeDetached, detachedDigest, type Json } from '../../../core/signing
 import type { DiffView } from '../../../domain/queries/index.js'
 import { checkArgument } from '../arguments/check-argument.js'
 import * as forms from '../arguments/forms.js'
-import { deploymentAt } from '../../../domain/deployments/index.js'
 import { composePropose, type Composed, type ProposeInput } from '../messages.js'
 import {
   diffOps,
   diffRollbackPlan,
   type CurrentEntries,
 } from '../../../domain/wording/review/index.js'
-import { readCurrent, readLevel } from '../current-entries.js'
+import { requireLevel, readCurrent, readLevel } from '../current-entries.js'
 import type { CountersignClient } from '../types.js'
 import { maySkipStages, type FolderSource } from './skipped-stages.js'
 import { refuseMalformedFlags } from './malformed-flags.js'
 import { refusalOfSecrets } from './plain-secrets.js'
 import { choosePlan, dependsOnTier, readStagingRules } from './plan.js'
 import { signedReason, titleOf, type ProposalRequest } from './request.js'
+import { deploymentAt } from '../../../domain/deployments/index.js'
 
 /** With `list`, the policies are read and the stages that they require are filled in. */
 export type ProposalSource = Pick<CountersignClient, 'get' | 'notAfter'> & FolderSource
@@ -115,7 +117,7 @@ async function composeComplete(
   const rationale = idToken === undefined ? reason : (reason ?? 'Asks to join.')
   const signed = idToken === undefined ? reason : withIdToken(rationale ?? '', idToken)
   // Until the last stage, other units still run the old values. So even a change without a rollback can be aborted.
-  const isRotation = rollback?.plan === 'none' && hasFeature(await readLevel(client), 'rotations')
+  const isRotation = rollback?.plan === 'none'
   const rolloutOf = (stages: ProposeBody['stages']): Pick<ProposeBody, 'stages' | 'rollback'> =>
     definedFields({
       stages,
@@ -153,8 +155,15 @@ async function composeComplete(
     const plain = composeWith(undefined)
     if (await isAccepted(plain)) message = plain
   }
+  // A lower level would take these, but could not abort the stages, or would skip the rules for the members of a list.
+  const hasParts = request.target === undefined && request.ops.some(isSealedPart)
+  if (hasParts || (isRotation && message.body.stages))
+    await requireLevel(client, features.rotations)
   return { message, ...definedFields({ rationale }), ...differencesOf(message, current) }
 }
+
+const isSealedPart = (op: ProposalRequest['ops'][number]): boolean =>
+  'sealed' in op && listOfPart(op.path) !== undefined
 
 /** Derives the diffs from the bytes to be signed, not from the input, so that the author reviews what is signed. */
 function differencesOf(
@@ -207,6 +216,7 @@ async function assertsOf(
 /**
  * Disables rollback for a change that revokes a deployment or replaces a secret. Otherwise a rollback, which needs fewer
  * people, could bring either back. With the features `safeguards` and `retiredSecrets` the nodes enforce this themselves.
+ * A lower level gets no error here, because a revocation must never wait for a raise.
  */
 async function planOfRevocation(
   client: ProposalSource,
@@ -253,10 +263,9 @@ async function accountability(
   const agent = document?.['kind'] === 'agent'
   const registered = typeof document?.['sponsor'] === 'string' ? document['sponsor'] : undefined
   const { sponsor = registered } = request
-  const isClaim =
-    sponsor !== registered && hasFeature(await readLevel(client), 'registeredSponsors')
+  const isClaim = sponsor !== registered
   const people = definedFields({
-    sponsor: isClaim ? registered : sponsor,
+    sponsor: registered,
     askedBy: isClaim && sponsor !== person ? sponsor : undefined,
   })
   if (request.sponsor !== undefined) await refuseUnfitSponsor(client, request.sponsor)

@@ -136,7 +136,11 @@ export function ordinaryInstead(
   const lacksLayout = code === 'BODY_INVALID' && typeof path === 'string' && isLayoutPath(path)
   const wasPartial = isText(machineText.templates.previousNotRolledOut, message)
   const hasLapsed = isText(blockedText.templates.restoresUnratified, message)
-  return code === 'STAGES_REQUIRED' || lacksLayout || wasPartial || hasLapsed ? ordinary : undefined
+  // The lowest feature levels know no change of kind `rollback`.
+  const isUnknown = code === 'FEATURE_LEVEL'
+  return code === 'STAGES_REQUIRED' || isUnknown || lacksLayout || wasPartial || hasLapsed
+    ? ordinary
+    : undefined
 }
 
 type Content = HistoryView['content']

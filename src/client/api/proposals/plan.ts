@@ -8,7 +8,6 @@ import {
   stagingRules,
   Effect,
   featureLevelMax,
-  features,
   findMembersAt,
   type EffectiveRule,
   type Stage,
@@ -16,7 +15,6 @@ import {
   type Inside,
 } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
-import { readLevel } from '../current-entries.js'
 import type { CurrentEntries } from '../../../domain/wording/review/index.js'
 import type { CountersignClient } from '../types.js'
 import { readPolicies } from './policies.js'
@@ -38,13 +36,8 @@ export async function readStagingRules(
     [entries.get(path)?.content, ops.find((op) => op.path === path)].flatMap((one) =>
       findMembersAt(path, one),
     )
-  const rulesAt = (featureLevel: number): readonly EffectiveRule[] => {
-    const effect = new Effect(paths, { ...governed, featureLevel }, membersAt)
-    return stagingRules(effectiveRules(governed, { kind: 'config', paths, effect }), effect)
-  }
-  // The level rarely matters, and asking for it takes another round trip.
-  const rules = rulesAt(featureLevelMax)
-  return rules.length === rulesAt(features.basics).length ? rules : rulesAt(await readLevel(client))
+  const effect = new Effect(paths, { ...governed, featureLevel: featureLevelMax }, membersAt)
+  return stagingRules(effectiveRules(governed, { kind: 'config', paths, effect }), effect)
 }
 
 export function dependsOnTier(rules: readonly EffectiveRule[]): boolean {

@@ -1,5 +1,5 @@
 /** Finds the services that get a secret, and their keys. No single node may choose them, so a majority is asked. */
-import { features, hasFeature, limits, type ServiceRecord } from '../../../core/approval/index.js'
+import { limits, type ServiceRecord } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { failure } from '../../../base/failures.js'
 import {
@@ -9,7 +9,12 @@ import {
   verifiedDocuments,
   verifyRecipients,
 } from '../../api/in-browser.js'
-import { recipientsOf, type CountersignClient, type SealTarget } from '../../api/index.js'
+import {
+  requireLevel,
+  recipientsOf,
+  type CountersignClient,
+  type SealTarget,
+} from '../../api/index.js'
 import { escapeLine } from '../../../domain/wording/review/index.js'
 import type { Warn } from '../author-access.js'
 import { readByMajority } from '../majority-read.js'
@@ -92,10 +97,8 @@ export async function whatMakesRoom(
   if (fitsKeyReference(names)) return null
   if (names.length > limits.sealedServicesMax)
     return `The limit is ${limits.sealedServicesMax}. Divide the services among several prefixes, each with a secret of its own.`
-  const { featureLevel } = await (await access.client()).status()
-  return hasFeature(featureLevel, 'manyRecipients')
-    ? null
-    : `Raise the feature level to ${features.manyRecipients}, or divide the services among several prefixes.`
+  await requireLevel(await access.client())
+  return null
 }
 
 function oncePerPath(get: Get): Get {

@@ -1,8 +1,6 @@
 /** Turns what a person asks for into the document of a standing approval. The options are those of `allow`. */
 import {
   documentsIn,
-  features,
-  hasFeature,
   limits,
   spelledValues,
   type AllowedValues,
@@ -11,7 +9,7 @@ import {
 } from '../../../core/approval/index.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import { CountersignError } from '../../../base/errors.js'
-import { badInput, failure, ignoreFailure, usage } from '../../../base/failures.js'
+import { badInput, ignoreFailure, usage } from '../../../base/failures.js'
 import { mapInGroups } from '../../../base/map-in-groups.js'
 import { splitList } from '../../../base/text.js'
 import {
@@ -45,16 +43,6 @@ export const defaultPerDay = 50
 
 export const titleOfTerms = (name: string, isRenewal: boolean): string =>
   `${isRenewal ? 'Renew' : 'Add'} the standing approval ${name}`
-
-/** Throws FEATURE_LEVEL. */
-export function requireStandingLevel(level: number): void {
-  if (hasFeature(level, 'standingApprovals')) return
-  throw failure(
-    'FEATURE_LEVEL',
-    `Standing approvals need feature level ${features.standingApprovals}.`,
-    'Raise the level: docs/operating/upgrading.md#upgrade-a-cluster.',
-  )
-}
 
 /** For a renewal, `earlier` gives every term that the options leave out. */
 export async function readTerms(

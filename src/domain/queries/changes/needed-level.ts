@@ -1,51 +1,31 @@
-/** Below its feature level a field is refused as unknown, as the builds of that time did. This names the level. */
-import { features, hasFeature, type Feature } from '../../../core/approval/index.js'
+/** A lower feature level refuses what it does not know in many words, such as "unknown field". Callers get one error. */
+import {
+  isSystemPath,
+  decodeBody,
+  decodeDocuments,
+  featureLevelMax,
+} from '../../../core/approval/index.js'
+import type { Envelope } from '../../../core/signing/index.js'
 import type { Refusal } from '../../../base/errors.js'
-import { formText } from '../../../base/refusals/approval-texts.js'
-import { fieldWithFault } from '../../../base/refusals/read-texts.js'
 import type { Command } from '../../../core/state-machine/commands.js'
+import { levelTooLow } from '../../wording/documents/index.js'
 
-/** For each feature: what needs it, and how the names of its fields end. */
-const laterFields: readonly (readonly [Feature, string, readonly string[]])[] = [
-  [
-    'authenticators',
-    'Passkeys, security keys and rules with `keys`',
-    ['.authenticator', '].algorithm', '].keys'],
-  ],
-  ['checks', 'Checks and their keys', ['].checks']],
-  [
-    'requiredStages',
-    'Rules with `stages`, `promote`, `bake.reports` or `bake.overlap`',
-    ['].stages', 'medium.stages', 'high.stages', '].promote', 'bake.reports', 'bake.overlap'],
-  ],
-  ['sealedSecrets', 'Rules with `secrets` or `notSecret`', ['].secrets', '].notSecret']],
-  ['tickets', 'Rules with `ticket` or `notify`', ['].ticket', '].notify']],
-  ['zones', 'Windows with daylight saving time', ['].zone']],
-  ['provenPromotions', 'Rules with `promote.except`', ['promote.except']],
-]
-
-/** Returns null unless a higher feature level would know what was refused. */
+/** Returns null unless the message was refused for a form that the newest level accepts. */
 export function withNeededLevel(level: number, command: Command, refusal: Refusal): Refusal | null {
-  if (refusal.code !== 'BODY_INVALID') return null
-  const unknown = fieldWithFault(formText.unknownField, refusal.message) ?? ''
-  const found = laterFields.find(
-    ([feature, , fields]) =>
-      !hasFeature(level, feature) &&
-      (fields.some((field) => unknown.endsWith(field)) ||
-        (feature === 'checks' && addsKeyForChecks(command, refusal))),
-  )
-  if (found === undefined) return null
-  const [feature, what] = found
-  const next = `Upgrade all nodes and edges, then propose /sys/cluster/featureLevel=${features[feature]}.`
-  return {
-    ...refusal,
-    message: `${what} need feature level ${features[feature]}. This cluster is at level ${level}.`,
-    details: { ...refusal.details, next },
-  }
+  if (level >= featureLevelMax || command.kind !== 'submit') return null
+  const { code, details } = refusal
+  // No level accepts a later version of a body.
+  if (code === 'FEATURE_LEVEL') return details?.['field'] === 'v' ? null : levelTooLow(level)
+  if (code !== 'BODY_INVALID' && code !== 'TOO_LARGE') return null
+  const { envelope } = command
+  const isTooEarly = !isWellFormed(envelope, level) && isWellFormed(envelope, featureLevelMax)
+  return isTooEarly ? levelTooLow(level) : null
 }
 
-function addsKeyForChecks(command: Command, { message }: Refusal): boolean {
-  const field = fieldWithFault(formText.templates.notOneOf, message) ?? ''
-  if (command.kind !== 'submit' || !/uses\[\d\]$/.test(field)) return false
-  return new TextDecoder().decode(command.envelope.body).includes('"uses":["check"]')
+function isWellFormed(envelope: Envelope, level: number): boolean {
+  const decoded = decodeBody(envelope, level)
+  if (decoded.kind === 'refused') return false
+  if (decoded.signed.word !== 'propose') return true
+  const documents = decoded.signed.body.ops.filter(({ path }) => isSystemPath(path))
+  return decodeDocuments(documents, level).kind === 'ok'
 }

@@ -27,12 +27,15 @@ export function warnOfSchemas(state: State, { ops, person }: ProposeBody): reado
     const hidden = restrictionsAgainst(governance, person)
     // Below the level at which such an author is refused, the warning would tell them which paths exist.
     const paths = document.paths.filter((glob) => !overlapsSome(hidden, glob))
-    return warnOfIdleParts({ ...document, paths }, governance.featureLevel, {
-      pathsFrom: (start) => state.writeIndex.paths(start),
-      valueAt: (path) => valueIn(state.entries.get(path)?.content),
-      isRestricted: (glob) => overlapsSome(restrictions, `${glob}/**`),
-      pathsMax: pathsMax / ops.length / document.paths.length,
-    }).map((text) => `The schema ${op.path.slice(schemasFolder.length)} ${text}`)
+    return warnOfIdleParts(
+      { ...document, paths },
+      {
+        pathsFrom: (start) => state.writeIndex.paths(start),
+        valueAt: (path) => valueIn(state.entries.get(path)?.content),
+        isRestricted: (glob) => overlapsSome(restrictions, `${glob}/**`),
+        pathsMax: pathsMax / ops.length / document.paths.length,
+      },
+    ).map((text) => `The schema ${op.path.slice(schemasFolder.length)} ${text}`)
   })
 }
 

@@ -1,9 +1,7 @@
 /** Says where a schema would check nothing, so that nobody relies on it there. */
-import { featureLevelPath, features, hasFeature } from '../../../core/approval/bodies/features.js'
 import type { SchemaDocument } from '../../../core/approval/documents/types.js'
 import { globMatches, isSystemPath } from '../../../core/approval/forms/path.js'
 import { isLayoutPath } from '../../../core/approval/layout-path.js'
-import { defaultsOf } from '../../../core/approval/schemas/chart-defaults.js'
 import {
   describesMapping,
   fileGlobsOf,
@@ -24,16 +22,10 @@ interface Tree {
   readonly pathsMax?: number
 }
 
-const raise = `Raise it with: countersign propose --set ${featureLevelPath}=${features.fileSchemas}`
-
 /** Returns sentences that lack their subject, the name of the schema. */
-export function warnOfIdleParts(
-  document: SchemaDocument,
-  level: number,
-  tree: Tree,
-): readonly string[] {
-  const idle = document.paths.flatMap((glob) => {
-    const why = whyIdle(document, glob, level, tree)
+export function warnOfIdleParts(document: SchemaDocument, tree: Tree): readonly string[] {
+  return document.paths.flatMap((glob) => {
+    const why = whyIdle(document, glob, tree)
     if (why === undefined) return []
     const isRestricted = tree.isRestricted?.(glob) === true
     const said = isRestricted
@@ -41,22 +33,12 @@ export function warnOfIdleParts(
       : why
     return `checks nothing at ${glob}. ${said}`
   })
-  if (hasFeature(level, 'fileSchemas') || defaultsOf(document.schema) === undefined) return idle
-  return [
-    ...idle,
-    `has the defaults of a chart, which nodes ignore below feature level ${features.fileSchemas}. ${raise}`,
-  ]
 }
 
 /** Reading a value takes as long as listing this many paths. */
 const pathsPerRead = 8
 
-function whyIdle(
-  document: SchemaDocument,
-  glob: Glob,
-  level: number,
-  tree: Tree,
-): string | undefined {
+function whyIdle(document: SchemaDocument, glob: Glob, tree: Tree): string | undefined {
   const isForMapping = describesMapping(document.schema)
   const isForFiles = fileGlobsOf(document).includes(glob)
   const globs = [glob]
@@ -67,7 +49,7 @@ function whyIdle(
     if (isLayoutPath(path) || isSystemPath(path)) continue
     const isMatched = globMatches(glob, path)
     if (!isMatched && foldersAround(globs, path).length === 0) continue
-    if (!isMatched && !(isForFiles && hasFeature(level, 'fileSchemas'))) {
+    if (!isMatched && !isForFiles) {
       found.add('folder')
       continue
     }
@@ -82,9 +64,7 @@ function whyIdle(
     else return undefined
   }
   if (found.has('folder')) {
-    return isForFiles
-      ? `It names a folder, and nodes check a folder as one file only from feature level ${features.fileSchemas} on. ${raise}`
-      : `It names a folder, and describes no mapping. To check each value in the folder, write ${glob}/**.`
+    return `It names a folder, and describes no mapping. To check each value in the folder, write ${glob}/**.`
   }
   if (found.has('scalar'))
     return 'It describes a mapping, and no value there is one. To check an imported file, name its folder, without /* or /** after it.'

@@ -16,7 +16,7 @@ export { listedFlagOf, stepText } from './flags/listed-flags.js'
 export { malformedFlagText, outdatedStepsReason, outdatedStepsText } from './flags/warnings.js'
 export { keyKindText } from './identities.js'
 export { keepsRunningText, lapseTexts } from './keeps-running.js'
-export { laterFieldsOf } from './later-fields.js'
+export { levelTooLow, raiseCommand, supportedLevel } from './feature-level.js'
 export { layoutsIn, withSide } from './layouts/delivery.js'
 export { layoutEffects, type LayoutEffect } from './layouts/effects.js'
 export {

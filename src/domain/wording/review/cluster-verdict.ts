@@ -1,5 +1,5 @@
 /** Whether the cluster works, and if not, why. It names no title, path or value, so every reader may see it. */
-import { features, hasFeature, noiseAcknowledgedPath } from '../../../core/approval/index.js'
+import { noiseAcknowledgedPath } from '../../../core/approval/index.js'
 import { lengthText } from '../../../base/time-text.js'
 import type { ReaderFinding, StatusView } from '../../queries/index.js'
 import type { LastBackup } from './backup-verdict.js'
@@ -8,6 +8,7 @@ import { evaluateMaintenance } from './maintenance-verdict.js'
 import { describeIncident, ongoingIncidentsIn } from './ongoing-incidents.js'
 import { plainWords } from './plain-words.js'
 import { describeReaders, type Reason } from './reader-verdict.js'
+import { raiseCommand, supportedLevel } from '../documents/index.js'
 
 export interface ClusterVerdict {
   /** `unavailable` means that no change can be made through the nodes that were asked. */
@@ -63,7 +64,7 @@ export function evaluateCluster(answers: readonly (StatusView | null)[]): Cluste
       ...backup,
     }
   const leads = `${leaderId ?? ''} leads, ${up} of ${voters.length} ${voters.length === 1 ? 'node' : 'nodes'}.`
-  const warnings = distinct(concerns.filter(({ isFault }) => !isFault))
+  const warnings = distinct([...findLowLevel(view), ...concerns.filter(({ isFault }) => !isFault)])
   const notes = [...incidents, ...warnings, ...readers.suspicion]
   const [caveat] = [
     ...incidents.map(() => 'an incident is not over.'),
@@ -80,6 +81,13 @@ export function evaluateCluster(answers: readonly (StatusView | null)[]): Cluste
     ...(notes.length > 0 && { notes }),
     ...backup,
   }
+}
+
+/** It fails no check, because that could stop the pipeline which proposes the raise. */
+function findLowLevel({ featureLevel }: StatusView): readonly Reason[] {
+  if (featureLevel >= supportedLevel) return []
+  const text = `Weaker rules hold at feature level ${featureLevel}.`
+  return [reason('feature-level', text, `Upgrade all nodes, and raise it: ${raiseCommand}`)]
 }
 
 /** Several nodes report the same trouble. */
@@ -164,9 +172,7 @@ function* findDamage(view: StatusView, known: readonly StatusView[]): Generator<
   // The leader is the suspect, so its own word is not enough.
   const forged = known.find(({ noise, noiseAcknowledged }) => noise > 0 && !noiseAcknowledged)
   if (forged !== undefined) {
-    const next = hasFeature(forged.featureLevel, 'safeguards')
-      ? `Once you know why: countersign propose --set ${noiseAcknowledgedPath}=${forged.lastNoiseIndex} --title WHY`
-      : `To acknowledge them, first raise the cluster to feature level ${features.safeguards}.`
+    const next = `Once you know why: countersign propose --set ${noiseAcknowledgedPath}=${forged.lastNoiseIndex} --title WHY`
     const detail = `They had no effect, but a leader may have been tampered with (docs/operating/runbook.md#forged-entries-in-the-log). ${next}`
     yield reason('forged-entries', 'The log has forged entries.', detail)
   }

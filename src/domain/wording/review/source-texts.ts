@@ -26,7 +26,7 @@ export function stoodSentences(source: SourceView, timeText: TimeText): readonly
       first,
       paths.every(isDeploymentPath)
         ? 'Time alone counts, because no replica reports on a digest.'
-        : 'Time alone counts. The health of replicas needs bake.reports in the rules of either environment, and feature level 15.',
+        : 'Time alone counts. The health of replicas needs bake.reports in the rules of either environment.',
     ]
   }
   if (record === undefined)

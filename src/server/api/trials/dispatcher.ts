@@ -1,6 +1,5 @@
 /** Hands the open changes to the units that try them, and tells readers whether a trial is coming. */
 import {
-  features,
   predates,
   serviceScopeOf,
   type Hex16,
@@ -22,6 +21,7 @@ import { awaitedOf, dueTrials, isUnderWay, runnerOf } from './due.js'
 import { Leases } from './leases.js'
 import { gatherProgramsMs, longPollMs } from './limits.js'
 import { OpenTrials, openTrialsOf, type OpenTrial, type TrialReads } from './open-trials.js'
+import { levelTooLow } from '../../../domain/wording/documents/index.js'
 
 export interface DispatcherOptions {
   readonly node: Pick<NodePort, 'read'>
@@ -203,7 +203,7 @@ export class TrialDispatcher {
   #admit(service: Id): void {
     this.#hasLevel ||= !predates(this.#options.reads.status(), 'trials')
     if (!this.#hasLevel) {
-      throw new CountersignError('FEATURE_LEVEL', `Trials need feature level ${features.trials}.`)
+      throw CountersignError.fromRefusal(levelTooLow(this.#options.reads.status().featureLevel))
     }
     if (serviceScopeOf(this.#document(`/sys/people/${service}`) as Person | undefined)) return
     const message = `Only a service with a scope can try changes, and ${service} is none.`

@@ -3,30 +3,26 @@ import { placeOf, type Layouts } from '../../../core/approval/index.js'
 import { knownValueOf, layoutsIn } from '../../../domain/wording/documents/index.js'
 import { spellingAt } from '../../../domain/formats/index.js'
 import type { DiffView } from '../../../domain/queries/index.js'
-import { readLevel } from '../../../client/api/index.js'
 import { readPolicies, type ClusterReads } from '../../../client/api/internal.js'
 import { readReadership } from '../../../client/changes/index.js'
 import { namesOf } from '../../../client/changes/path-names.js'
 import { iniSigns } from '../pull/choose-spelling.js'
 import type { FileComparison } from './compare-files.js'
 import { readInheritedLayout } from '../layouts/inherited-layout.js'
-import { planLayouts, type Comparing, type OrderChoice } from '../layouts/plan-layouts.js'
+import { planLayouts, type Comparing } from '../layouts/plan-layouts.js'
 import type { Setting } from '../read/read-settings.js'
 import { asSealed, isStructured, maskSealed } from '../secrets/secrets.js'
 import { isDrift } from './verdicts.js'
 
-type LayoutRules = Required<
-  Pick<Comparing, 'order' | 'governed' | 'level' | 'readership' | 'inherited'>
->
+type LayoutRules = Required<Pick<Comparing, 'keepOrder' | 'governed' | 'readership' | 'inherited'>>
 
 export async function readLayoutRules(
   client: ClusterReads,
   below: string,
-  order: OrderChoice,
+  keepOrder: boolean | undefined,
 ): Promise<LayoutRules> {
-  const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
-  const readership = await readReadership(client)
-  return { order, governed, level, readership, inherited: await readInheritedLayout(client, below) }
+  const [governed, readership] = await Promise.all([readPolicies(client), readReadership(client)])
+  return { keepOrder, governed, readership, inherited: await readInheritedLayout(client, below) }
 }
 
 export interface Drift {
@@ -52,7 +48,7 @@ export function findDrift(
   const active = new Map(entries.map(({ path, content }) => [path, knownValueOf(content)]))
   const layouts = new Map([...rules.inherited, ...layoutsIn(active)])
   const allSettings = settings.map((setting) => withoutNeededQuotes(setting, layouts))
-  const { differences, blocked, remarks } = planLayouts({
+  const { differences, remarks } = planLayouts({
     ...rules,
     settings: allSettings.filter(({ path }) => !returning.has(path)),
     allSettings,
@@ -60,7 +56,7 @@ export function findDrift(
     differences: asSealed(values, base.secrets),
   })
   const notCompared = divergences.flatMap(({ item, isUncertain }) => (isUncertain ? item.path : []))
-  return { values, layouts: [...differences, ...blocked], notCompared, remarks }
+  return { values, layouts: differences, notCompared, remarks }
 }
 
 /** Returns a sentence, with a space before it, if some of the secrets at `paths` hide plain settings too. */

@@ -30,7 +30,6 @@ interface Choosing {
   readonly promoted: Layouts | undefined
   /** The other settings under the file's prefix. */
   readonly others: readonly Path[]
-  readonly mayAddSmall: boolean
   readonly rules: readonly Rule[]
   readonly readership: Readership
 }
@@ -81,7 +80,7 @@ export function planFileLayouts(file: ImportedFile, choosing: Choosing): FileLay
       before,
       (path) => path === main || isPositionPath(path) || !written.has(folderOfLayout(path)),
     )
-    const mayAdd = choosing.mayAddSmall && isGrowing(file, before)
+    const mayAdd = isGrowing(file, before)
     // An open change keeps its positions, whatever has become active since, or it would have to be revised.
     if (mayAdd && waiting.size > 0)
       yield withSmallLayouts(file, new Map([...staying, ...waiting]), wanted)

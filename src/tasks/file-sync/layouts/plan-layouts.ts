@@ -1,16 +1,13 @@
 /** Decides which layouts an import writes or deletes, and which active paths stand in the way of the files' trees. */
 import {
   folderOfLayout,
-  hasFeature,
   isLayoutPath,
   isPositionPath,
   isSystemPath,
   layoutPathOf,
-  layoutRefusal,
   layoutValue,
   pathOfName,
   positionedNames,
-  ruleAroundLayout,
   saysNothing,
   type Layout,
   type Layouts,
@@ -39,33 +36,8 @@ import { plainOf, type Setting } from '../read/read-settings.js'
 import { lostLines } from './split-layout.js'
 import { makeWholeLayout } from './whole-layout.js'
 
-export interface OrderChoice {
-  /** `--keep-order` or `--no-keep-order`. */
-  readonly asked: boolean | undefined
-  readonly isNewCluster: boolean
-  /** True if no reader of the cluster is too old to know positions. */
-  readonly hasPositions?: boolean
-}
-
-/** Programs that read an older cluster may not expect a layout among its values. */
-const levelWithLayouts = 13
-
-/** Readers that know no positions refuse a cluster that was founded at this level, but follow one that was raised to it. */
-const levelWithPositions = 16
-
-/** `foundedAt` is the feature level of the genesis. */
-export function orderChoiceAt(foundedAt: number, asked?: boolean): OrderChoice {
-  return {
-    asked,
-    isNewCluster: foundedAt >= levelWithLayouts,
-    hasPositions: foundedAt >= levelWithPositions,
-  }
-}
-
 export interface LayoutPlan {
   readonly differences: readonly DiffView[]
-  /** Active layouts that differ from the files, and that the rules do not let anybody write below level 15. */
-  readonly blocked: readonly DiffView[]
   readonly remarks: readonly string[]
 }
 
@@ -86,9 +58,9 @@ export interface Comparing {
   readonly entries: readonly EntryView[]
   /** What the import does to the settings. */
   readonly differences: readonly DiffView[]
-  readonly order: OrderChoice
+  /** `--keep-order` or `--no-keep-order`. Without either, layouts are written too. */
+  readonly keepOrder: boolean | undefined
   readonly governed: { policies(): readonly NamedPolicy[] }
-  readonly level: number
   readonly readership: Readership
   /** What holds for a file that has no layout of its own. */
   readonly inherited?: Layouts
@@ -98,14 +70,10 @@ export interface Comparing {
   readonly promoted?: Layouts
 }
 
-export const writesLayouts = (
-  { asked, isNewCluster }: OrderChoice,
-  entries: readonly EntryView[],
-): boolean => asked ?? (isNewCluster || entries.some(({ path }) => isLayoutPath(path)))
-
 /** An active layout stays as long as it gives the file back, so that adding or removing a last name does not write it. */
 export function planLayouts(comparing: Comparing): LayoutPlan {
-  const { settings, allSettings = settings, entries, order, governed, readership } = comparing
+  const { settings, allSettings = settings, entries, keepOrder, governed, readership } = comparing
+  if (keepOrder === false) return { differences: [], remarks: [] }
   const active = new Map(entries.map((entry) => [entry.path, entry]))
   const changed = new Map(comparing.differences.map(({ path, after }) => [path, after]))
   const inFiles = new Set(settings.map(({ path }) => path))
@@ -136,8 +104,6 @@ export function planLayouts(comparing: Comparing): LayoutPlan {
     unedited: comparing.base.unedited,
   }
   const rules = governed.policies().flatMap(({ document }) => document.rules)
-  const isWriting = writesLayouts(order, entries)
-  const hasEffects = hasFeature(comparing.level, 'effects')
 
   function valueOf(setting: Setting): FileValue {
     const { path, written } = setting
@@ -151,7 +117,6 @@ export function planLayouts(comparing: Comparing): LayoutPlan {
   }
 
   const next = new Map<Path, Layout | undefined>()
-  const lost: string[] = []
   const unnamed: string[] = []
   const warnings: string[] = []
   for (const [prefix, own] of files) {
@@ -160,21 +125,16 @@ export function planLayouts(comparing: Comparing): LayoutPlan {
     const paths = new Set(own.map(({ path }) => path))
     const others = (staying.get(prefix) ?? []).filter((path) => !paths.has(path))
     // A file whose order has not been kept so far is sorted in the cluster, although nobody reordered it.
-    const wasKept = layouts.size > 0 || (isWriting && order.asked !== true)
+    const wasKept = layouts.size > 0 || keepOrder !== true
     const { layout, contested } = makeWholeLayout(file, {
       active: layouts,
       others,
       isShared: shared.has(prefix),
       base: wasKept ? base : undefined,
-      bindsMarks: hasEffects,
     })
     const isEmpty = saysNothing(layout)
-    if (!isWriting) {
-      if (!isEmpty) lost.push(own[0]?.file ?? prefix)
-      continue
-    }
     if (!isEmpty || active.has(main)) requireTree(prefix, own, layout)
-    const written = hasEffects ? withSyntax(layout, own[0]?.format ?? '') : layout
+    const written = withSyntax(layout, own[0]?.format ?? '')
     const plan = planFileLayouts(file, {
       whole: isEmpty && comparing.inherited?.has(main) !== true ? undefined : written,
       active: layouts,
@@ -182,7 +142,6 @@ export function planLayouts(comparing: Comparing): LayoutPlan {
       // The source's layouts could move the names that are in no file.
       promoted: promoted.size > 0 && !shared.has(prefix) ? promoted : undefined,
       others,
-      mayAddSmall: order.hasPositions === true,
       rules,
       readership,
     })
@@ -194,7 +153,7 @@ export function planLayouts(comparing: Comparing): LayoutPlan {
     pushAll(warnings, contested.map(contestedLine))
   }
   const deleted = byPrefixes([...changed.keys()].filter((path) => changed.get(path) === undefined))
-  for (const path of isWriting ? [...active.keys()].filter(isLayoutPath) : []) {
+  for (const path of [...active.keys()].filter(isLayoutPath)) {
     const layout = stored.get(path)
     // A layout goes with the last of its values. That of a whole file would otherwise overrule the layouts above it.
     const isGone =
@@ -203,20 +162,10 @@ export function planLayouts(comparing: Comparing): LayoutPlan {
         : !next.has(path) && !shared.has(prefixOf(path))
     if (isGone) next.set(path, undefined)
   }
-  const planned = [...next]
+  const differences = [...next]
     .filter(([path, layout]) => layout === undefined || layout !== stored.get(path))
     .flatMap(([path, layout]) => editOf(path, active.get(path), layout))
-  const allowed: DiffView[] = []
-  const remarks =
-    order.asked === false ? [] : [...warnings, ...lossLines(lost), ...lostLines(unnamed)]
-  for (const item of planned) {
-    const around = hasEffects ? undefined : ruleAroundLayout(governed, item.path)
-    if (around === undefined) allowed.push(item)
-    else remarks.push(`The order of names is not kept: ${layoutRefusal(item.path, around).message}`)
-  }
-  const isAllowed = new Set(allowed)
-  const blocked = planned.filter((item) => item.before !== undefined && !isAllowed.has(item))
-  return { differences: allowed, blocked, remarks }
+  return { differences, remarks: [...warnings, ...lostLines(unnamed)] }
 }
 
 const prefixOf = (path: string): string => path.slice(0, path.lastIndexOf('/') + 1)
@@ -298,14 +247,6 @@ function unclearNames(own: readonly Setting[]): CountersignError {
     `In ${files}, one name is both a value and a mapping.`,
     'Rename one of the two, or use --no-keep-order.',
   )
-}
-
-function lossLines([first, ...others]: readonly string[]): readonly string[] {
-  if (first === undefined) return []
-  const more = others.length === 0 ? '' : ` and ${others.length} more files`
-  return [
-    `${first}${more}: readers get the names sorted, and the file may not come back as it is written. Use --keep-order.`,
-  ]
 }
 
 /** Returns the active paths that the files replace: a value that is now a mapping, or the members of a former mapping. */

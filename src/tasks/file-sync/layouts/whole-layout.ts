@@ -41,7 +41,6 @@ interface Merging {
   /** True if one of those is in no file. What the layouts say about unknown names then stays. */
   readonly isShared: boolean
   readonly base: FileBase | undefined
-  readonly bindsMarks: boolean
 }
 
 export interface WholeLayout {
@@ -55,8 +54,8 @@ export function makeWholeLayout(file: ImportedFile, merging: Merging): WholeLayo
   const values = spelledByAuthor(file, merging)
   const keepsSome = merging.isShared || values.length < file.values.length
   const kept = keepsSome ? joinLayouts(file, merging.active) : undefined
-  const bound = merging.bindsMarks ? makeLayout(values, kept, true, orders) : undefined
-  const isBound = bound !== undefined && fitsChange([bound])
+  const bound = makeLayout(values, kept, true, orders)
+  const isBound = fitsChange([bound])
   return { layout: isBound ? bound : makeLayout(values, kept, false, orders), contested }
 }
 
@@ -107,18 +106,14 @@ function mergeFolders(
 }
 
 /** Leaves out the values that only the cluster has respelled. */
-function spelledByAuthor(
-  file: ImportedFile,
-  { active, base, bindsMarks }: Merging,
-): readonly FileValue[] {
+function spelledByAuthor(file: ImportedFile, { active, base }: Merging): readonly FileValue[] {
   const { top, folders } = file
   const values = file.values.filter(({ fate }) => fate !== 'kept')
   if (base === undefined) return values
   const main = layoutPathOf(`${top}/`)
   // Usually the only active layout is the one that these values would write again, so none needs a look.
   const only = active.size === 1 ? active.get(main) : undefined
-  if (only && isSameLayout(withSyntax(only, ''), makeLayout(values, undefined, bindsMarks)))
-    return values
+  if (only && isSameLayout(withSyntax(only, ''), makeLayout(values, undefined, true))) return values
   const asWritten = new Map([[main, makeLayout(values)]])
   const respelled = new Set(
     values.filter(

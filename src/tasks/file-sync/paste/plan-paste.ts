@@ -14,7 +14,7 @@ import type { DiffView, EntryView, HistoryView } from '../../../domain/queries/i
 import { filledInBoth } from '../compare/compare-files.js'
 import { readLayoutRules } from '../compare/find-drift.js'
 import { traceWrites, type Traced } from '../compare/trace-writes.js'
-import { orderChoiceAt, reshapedPaths } from '../layouts/plan-layouts.js'
+import { reshapedPaths } from '../layouts/plan-layouts.js'
 import { proposeLayouts } from '../layouts/propose-layouts.js'
 import { refuseReferences } from '../plan/refuse-references.js'
 import { expansionNotes } from '../plan/expansion-notes.js'
@@ -156,7 +156,7 @@ async function compare(
   client: ClusterReads,
   { pasted, clusterId, answers, prune, areSimilarSame, sealFor }: PasteRequest,
 ): Promise<Compared> {
-  const { below, foundedAt } = pasted
+  const { below } = pasted
   const { entries: all } = await readActive(client, below, pasted.settings)
   const similar = findSimilarNames(pasted.settings, all)
   const read =
@@ -178,7 +178,6 @@ async function compare(
   const remembered = new Set(await readProposedSecrets(client, { below, clusterId }, read, all))
   const shape = (alsoSecret: ReadonlySet<string>): Promise<readonly Setting[]> =>
     shapeForCluster(client, read, all, {
-      foundedAt,
       sealFor,
       remembered,
       alsoSecret,
@@ -310,7 +309,7 @@ function chosenEdits({ differences }: Compared, rows: readonly PasteRow[]): read
 
 async function compose(
   client: ClusterReads,
-  { pasted: { below, foundedAt }, sealFor, sealedFor }: PasteRequest,
+  { pasted: { below }, sealFor, sealedFor }: PasteRequest,
   { settings: allSettings, entries, differences, secret, suspects, marked }: Compared,
   rows: readonly PasteRow[],
   edits: readonly DiffView[],
@@ -348,7 +347,7 @@ async function compose(
   )
   const written = new Set(edits)
   const staying = new Set(differences.flatMap((item) => (written.has(item) ? [] : item.path)))
-  const rules = await readLayoutRules(client, below, orderChoiceAt(foundedAt))
+  const rules = await readLayoutRules(client, below, undefined)
   const layouts = await proposeLayouts(client, below, [], {
     settings: allSettings.filter(({ path }) => !staying.has(path)),
     allSettings,
@@ -359,7 +358,7 @@ async function compose(
   const wanted = [...sealing.differences, ...layouts.differences].sort((a, b) =>
     a.path < b.path ? -1 : 1,
   )
-  const { batches, why } = splitByReaders(wanted, rules.readership, rules.level)
+  const { batches, why } = splitByReaders(wanted, rules.readership)
   if (batches.length > 1)
     throw badInput(`The text needs more than one change. ${why} Paste it in parts.`)
   const ops = wanted.map(opOf)

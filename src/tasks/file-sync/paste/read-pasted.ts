@@ -6,30 +6,29 @@ import {
   readValuesText,
   type SettingsFormat,
 } from '../../../domain/formats/index.js'
-import { orderChoiceAt } from '../layouts/plan-layouts.js'
 import { refuseCollisions, settingsIn, type Setting } from '../read/read-settings.js'
 
 export interface Pasted {
   /** The prefix for the settings. It ends in "/". */
   readonly below: string
-  /** The feature level of the genesis. */
-  readonly foundedAt: number
   readonly format: SettingsFormat
   readonly settings: readonly Setting[]
   /** One for each line that other programs would read differently. They are not escaped. */
   readonly warnings: readonly string[]
 }
 
-type Place = Pick<Pasted, 'below' | 'foundedAt'>
-
 /** Without a format, the text must be valid either as `.env` or as YAML, which includes JSON. */
-export function readPasted(text: string, format: SettingsFormat | undefined, place: Place): Pasted {
+export function readPasted(
+  text: string,
+  format: SettingsFormat | undefined,
+  below: string,
+): Pasted {
   if (Buffer.byteLength(text) > documentBytesMax)
     throw badInput(`The text is larger than ${documentBytesMax} bytes.`)
-  if (format !== undefined) return readAs(text, format, 'The text', place)
+  if (format !== undefined) return readAs(text, format, 'The text', below)
   const [env, yaml] = [
-    attempt(() => readAs(text, 'env', 'As .env, the text', place)),
-    attempt(() => readAs(text, 'yaml', 'As YAML, the text', place)),
+    attempt(() => readAs(text, 'env', 'As .env, the text', below)),
+    attempt(() => readAs(text, 'yaml', 'As YAML, the text', below)),
   ]
   // YAML would take a broken line such as `A="b: c` for a name with a value.
   const isYaml =
@@ -43,16 +42,16 @@ export function readPasted(text: string, format: SettingsFormat | undefined, pla
   throw badInput([...faults, 'Correct it, or choose its format.'].join('\n'))
 }
 
-function readAs(text: string, format: SettingsFormat, shown: string, place: Place): Pasted {
+function readAs(text: string, format: SettingsFormat, shown: string, below: string): Pasted {
   const warnings: string[] = []
   const reading = {
     warn: (line: string) => void warnings.push(line),
-    keepsEmptySections: orderChoiceAt(place.foundedAt).isNewCluster,
+    keepsEmptySections: true,
   }
   const document = readValuesText(text, format, shown, reading)
-  const settings = settingsIn(document, shown, { below: place.below, levels: Infinity, format })
+  const settings = settingsIn(document, shown, { below, levels: Infinity, format })
   refuseCollisions(settings)
-  return { ...place, format, settings, warnings }
+  return { below, format, settings, warnings }
 }
 
 function attempt(read: () => Pasted): Pasted | CountersignError {

@@ -15,7 +15,7 @@ export interface LeftDrift {
 /** What the author has accepted with `--use-cluster` does not count. */
 export function findLeftDrift(
   { choosing, leftOut, origin }: ImportRequest,
-  { comparison, differences, waitingIn, kept, drift, blocked, restores }: ImportPlan,
+  { comparison, differences, waitingIn, kept, drift, restores }: ImportPlan,
 ): LeftDrift {
   const sideOf = choosing.sidesAmong(comparison)
   const proposed = [...differences, ...waitingIn.flatMap(({ writes }) => writes)]
@@ -32,7 +32,7 @@ export function findLeftDrift(
     .filter((one) => isDrift(one) && !(defers && one.verdict === 'cluster'))
     .map(({ item }) => item.path)
   // Where values differ, a layout may differ only because of them.
-  const layouts = (drift?.values.length === 0 ? drift.layouts : blocked).map((item) => item.path)
+  const layouts = (drift?.values.length === 0 ? drift.layouts : []).map((item) => item.path)
   return { values: values.filter(isLeft), layouts: layouts.filter(isLeft) }
 }
 

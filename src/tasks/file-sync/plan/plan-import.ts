@@ -28,8 +28,6 @@ import { temporaryLines } from '../compare/temporary-settings.js'
 export interface ImportRequest extends Sealing, Selecting {
   readonly settings: readonly Setting[]
   readonly author: Author
-  /** The feature level of the genesis. */
-  readonly foundedAt: number
   /** True if nobody can be asked. */
   readonly isUnattended?: boolean
 }
@@ -38,8 +36,6 @@ export interface ImportPlan extends EarlierPlan, Omit<Selection, 'edits'> {
   readonly comparison: FileComparison
   /** What `drift` finds. Set if the import has nothing to propose, and nothing of it waits. */
   readonly drift?: Drift
-  /** Active layouts that differ from the files, and that the import may not write. */
-  readonly blocked: readonly DiffView[]
   /** True if it also proposes to undo what only the cluster has changed. */
   readonly restores: boolean
   readonly entries: readonly EntryView[]
@@ -81,7 +77,7 @@ export async function planImport(
 }
 
 async function planEdits(client: CountersignClient, request: ImportRequest): Promise<ImportPlan> {
-  const { leftOut, origin, author, order } = request
+  const { leftOut, origin, author, keepOrder } = request
   // These are read before the values, so that a change that is activated in between is among one of the two.
   const open = await earlierChanges(client, { ...author, ...origin })
   const waiting = new WaitingSecrets(client, open, request.copy.secrets)
@@ -97,7 +93,7 @@ async function planEdits(client: CountersignClient, request: ImportRequest): Pro
   const staying = new Set(selection.staying.map(({ item }) => item.path))
   const settings = allSettings.filter(({ path }) => !staying.has(path))
 
-  const rules = await readLayoutRules(client, origin.below, order)
+  const rules = await readLayoutRules(client, origin.below, keepOrder)
   const layouts = await proposeLayouts(client, origin.below, open, {
     settings,
     allSettings,
@@ -108,7 +104,7 @@ async function planEdits(client: CountersignClient, request: ImportRequest): Pro
   })
   const carried = request.isOfPullRequest ? [] : await carrySecrets(waiting, comparison)
   const wanted = [...sealing.differences, ...carried, ...layouts.differences].sort(byPath)
-  if (order.asked !== false && !wanted.some(({ path }) => isLayoutPath(path)))
+  if (keepOrder !== false && !wanted.some(({ path }) => isLayoutPath(path)))
     base.settleForm(allSettings)
 
   const written = new Set(wanted.map(({ path }) => path))
@@ -142,7 +138,6 @@ async function planEdits(client: CountersignClient, request: ImportRequest): Pro
     ...(wanted.length === 0 && {
       drift: findDrift(comparison, rules),
     }),
-    blocked: layouts.blocked,
     restores: request.restores === true,
     same: comparison.same - sealing.again - comparison.agreeingForNow.length,
     open: new Set(open.map(({ change }) => change.changeId)),

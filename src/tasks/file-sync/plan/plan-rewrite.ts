@@ -19,7 +19,7 @@ import { pushAll } from '../../../base/lists.js'
 import type { DiffView, EntryView } from '../../../domain/queries/index.js'
 import { falseAlarmsIn } from '../../../domain/risk/index.js'
 import { compareCodeUnits, detachedDigest } from '../../../core/signing/index.js'
-import { readLevel, type ProposedOp } from '../../../client/api/index.js'
+import type { ProposedOp } from '../../../client/api/index.js'
 import { entriesAt, Reasons, type ClusterReads } from '../../../client/api/internal.js'
 import {
   readReadership,
@@ -91,12 +91,12 @@ async function planEntries(
       `Wait for its end, or end it now: countersign withdraw ${shortId(change.changeId)}`,
     )
   }
-  const [readership, level] = await Promise.all([readReadership(client), readLevel(client)])
+  const readership = await readReadership(client)
   const keyOf = (path: Path): string =>
     [readership.of(path).key, ...globs.map((glob) => globMatches(glob, path))].join()
   const { writes, lost } = planWrites(entries, keyOf)
   const batches = [...groupedBy(writes, ({ path }) => keyOf(path)).values()].flatMap(
-    (group) => splitImport(group, level).batches,
+    (group) => splitImport(group).batches,
   )
   const falseAlarms = await readFalseAlarms(client, clusterId, [...entries.values()])
   const rewrites: Rewrite[] = []

@@ -7,7 +7,7 @@ import { chooseSides, type Choosing, type Side } from '../compare/choose-sides.j
 import type { FileComparison, WorkingCopy } from '../compare/compare-files.js'
 import { findUnseenParts } from '../secrets/former-secrets.js'
 import { findOverwrites, type Overwrite } from './overwrites.js'
-import { reshapedPaths, writesLayouts, type OrderChoice } from '../layouts/plan-layouts.js'
+import { reshapedPaths } from '../layouts/plan-layouts.js'
 import { mayHold, type LeftOut } from '../read/read-folder.js'
 import { plainOf } from '../read/read-settings.js'
 import { rolledBackAmong, type RolledBack } from './rolled-back.js'
@@ -22,7 +22,7 @@ export interface Selecting extends Pick<Sealing, 'secret' | 'notSecret'> {
   readonly origin: ImportOrigin
   readonly author: { readonly person: string }
   readonly prune: boolean
-  readonly order: OrderChoice
+  readonly keepOrder: boolean | undefined
   /** The ids of rolled-back changes whose values are wanted again, or their first digits. */
   readonly retry: readonly string[]
   /** A pull request's change holds all differences, whatever other changes wait. */
@@ -164,8 +164,8 @@ function usualSide(
 
 /** Says which of the active paths that are in no file this import may delete. */
 function planDeletions(
-  { leftOut, prune, order }: Selecting,
-  { settings, entries, divergences, otherSecrets }: FileComparison,
+  { leftOut, prune, keepOrder }: Selecting,
+  { settings, divergences, otherSecrets }: FileComparison,
 ): Pick<Selection, 'kept' | 'remarks'> & { readonly isDeleted: (path: string) => boolean } {
   const inFiles = new Set(settings.map(({ path }) => path))
   const isUnread = (path: string): boolean => leftOut.some((each) => mayHold(each, path))
@@ -176,7 +176,7 @@ function planDeletions(
     settings,
     gone.filter(({ path }) => !isUnread(path)),
   )
-  const replaces = prune || writesLayouts(order, entries)
+  const replaces = prune || keepOrder !== false
   const isDeleted = (path: string): boolean => {
     const list = listOfPart(path)
     if (list !== undefined) return inFiles.has(list) || isDeleted(list)

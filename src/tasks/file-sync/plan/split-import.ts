@@ -2,7 +2,6 @@
 import {
   changeLimits,
   featureLevelMax,
-  features,
   limits,
   listOfPart,
   type ChangeLimits,
@@ -26,42 +25,30 @@ const usualPartPaths = 100
 export function splitByReaders(
   differences: readonly DiffView[],
   readership: Readership,
-  level: number,
   perChange?: number,
 ): SplitImport {
   const groups = [
     ...groupedBy(differences, ({ path }) => readership.of(listOfPart(path) ?? path).key).values(),
   ]
-  if (groups.length <= 1) return splitImport(differences, level, perChange)
+  if (groups.length <= 1) return splitImport(differences, perChange)
   return {
-    batches: groups.flatMap((group) => splitImport(group, level, perChange).batches),
+    batches: groups.flatMap((group) => splitImport(group, perChange).batches),
     why: 'Its paths have different readers, and a change is for one set of readers.',
   }
 }
 
-export function splitImport(
-  differences: readonly DiffView[],
-  level: number,
-  perChange?: number,
-): SplitImport {
+export function splitImport(differences: readonly DiffView[], perChange?: number): SplitImport {
   const paths = differences.map(({ path }) => path)
-  const room = changeLimits(level, paths)
+  const room = changeLimits(featureLevelMax, paths)
   const fitting = batchesOf(differences, room)
   const isSmall = room.opsMax === limits.opsMax
   const asked = perChange ?? (isSmall && fitting.length > 1 ? usualPartPaths : room.opsMax)
   const opsMax = Math.min(asked, room.opsMax)
-  // Small parts stay small in bytes too, so that readers from before large changes can verify them.
-  const { bodyBytesMax } = opsMax <= limits.opsMax ? limits : room
-  const batches = batchesOf(differences, { opsMax, bodyBytesMax })
+  const batches = batchesOf(differences, { ...room, opsMax })
   if (fitting.length <= 1) return { batches, why: 'Without --per-change, it would be one.' }
-  const latest = changeLimits(featureLevelMax, paths)
-  const gain =
-    latest.opsMax > room.opsMax
-      ? ` Feature level ${features.largeChanges} raises that to ${sizeText(latest)}.`
-      : ''
   return {
     batches,
-    why: `A change holds at most ${sizeText(room)}, and ${detachedBytesMax / 1024} KiB of large values.${gain}`,
+    why: `A change holds at most ${sizeText(room)}, and ${detachedBytesMax / 1024} KiB of large values.`,
   }
 }
 

@@ -1,5 +1,4 @@
 /** Compares the files with the cluster, and has the nodes check the changes that follow. Nothing is proposed yet. */
-import { hasFeature } from '../../../core/approval/index.js'
 import {
   refusalOfSecrets,
   refuseMalformedFlags,
@@ -9,14 +8,14 @@ import {
 } from '../../../client/changes/index.js'
 import { errorTable } from '../../../base/error-table.js'
 import { CountersignError } from '../../../base/errors.js'
-import { readLevel, type CountersignClient } from '../../../client/api/index.js'
+import type { CountersignClient } from '../../../client/api/index.js'
 import type { PlainWrite } from '../../../domain/risk/index.js'
 import { withoutSecrets } from '../../../domain/risk/secrets.js'
 import type { DiffView } from '../../../domain/queries/index.js'
 import { planImport, type ImportPlan } from '../plan/plan-import.js'
 import { plainOf } from '../read/read-settings.js'
 import { isNewSecret, pathsWithSecrets, reportedSecrets } from '../secrets/secrets.js'
-import { splitByReaders, splitImport } from '../plan/split-import.js'
+import { splitByReaders } from '../plan/split-import.js'
 import { quotaUsedUp, readQuota, type Quota } from './quota.js'
 import { refuseRolledBack } from './retry.js'
 import { prepareChanges, type PreparedChange } from './prepare-changes.js'
@@ -46,15 +45,10 @@ export async function prepareImport(
   const client = await access.client()
   const { request, terms, single } = task
   const { origin, sealFor } = request
-  const level = await readLevel(client)
   const plan = await planImport(client, { ...request, alsoSecret })
   const { entries, overtaken, rolledBack } = plan
   refuseRolledBack(rolledBack, request.retry)
-  // A pull request has one change. Where the nodes still accept a mixed one, its review warns.
-  const { batches, why } =
-    single !== undefined && !hasFeature(level, 'sameReaders')
-      ? splitImport(plan.differences, level, terms.perChange)
-      : splitByReaders(plan.differences, plan.readership, level, terms.perChange)
+  const { batches, why } = splitByReaders(plan.differences, plan.readership, terms.perChange)
   const needed = batches.length
   if (single !== undefined && needed > 1) {
     const readers = new Set(plan.differences.map(({ path }) => plan.readership.of(path).key))

@@ -9,7 +9,6 @@ import { spellerOf } from './choose-spelling.js'
 import type { FileComparison, WorkingCopy } from '../compare/compare-files.js'
 import { foldersOver, withDoubts } from './find-doubts.js'
 import { findLostSecrets, findStaying, isClosed } from './lost-secrets.js'
-import { writesLayouts, type OrderChoice } from '../layouts/plan-layouts.js'
 import { mayHold, type LeftOut } from '../read/read-folder.js'
 import type { Setting } from '../read/read-settings.js'
 import { traceWrites, type Traced } from '../compare/trace-writes.js'
@@ -24,7 +23,7 @@ import {
 export interface Pulling extends Source {
   readonly choosing: Choosing
   readonly leftOut: readonly LeftOut[]
-  readonly order: OrderChoice
+  readonly keepOrder: boolean | undefined
 }
 
 export interface Pulled extends Traced {
@@ -151,7 +150,7 @@ async function examine(
   const agreeing = new Set(active.keys())
   for (const { item } of divergences) agreeing.delete(item.path)
   const based = new Set(base.shapes.map(({ path }) => path))
-  const keepsQuotes = writesLayouts(pulling.order, entries)
+  const keepsQuotes = pulling.keepOrder !== false
   const examined: Traced[] = []
   const setBy = new Map<string, WriteOrigin>()
   for (const [file, own] of groupedBy(settings, (setting) => setting.file)) {

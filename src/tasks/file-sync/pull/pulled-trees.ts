@@ -15,7 +15,7 @@ import type { Json } from '../../../core/signing/index.js'
 import type { CountersignClient } from '../../../client/api/index.js'
 import type { FileComparison } from '../compare/compare-files.js'
 import { mergeOrder } from '../../../client/api/internal.js'
-import { planLayouts, writesLayouts, type OrderChoice } from '../layouts/plan-layouts.js'
+import { planLayouts } from '../layouts/plan-layouts.js'
 import type { Pulled } from './plan-pull.js'
 import { plainOf, type Setting } from '../read/read-settings.js'
 import { readLayoutRules } from '../compare/find-drift.js'
@@ -33,15 +33,16 @@ export async function layOutPull(
   below: string,
   { settings, entries, divergences, base }: FileComparison,
   pulled: readonly Pulled[],
-  order: OrderChoice,
+  keepOrder: boolean | undefined,
 ): Promise<PulledTrees> {
-  const rules = await readLayoutRules(client, below, order)
+  const rules = await readLayoutRules(client, below, keepOrder)
+  const writesLayouts = keepOrder !== false
   const common = {
     ...rules,
     entries,
     allSettings: settings,
     // Where the cluster keeps no order, that of the file counts.
-    order: writesLayouts(order, entries) ? order : { ...order, asked: true },
+    keepOrder: writesLayouts ? keepOrder : true,
   }
   const taken = new Set(pulled.map(({ item }) => item.path))
   const differences = divergences.map(({ item }) => item)
@@ -50,7 +51,7 @@ export async function layOutPull(
     ...common,
     settings: settings.filter(({ path }) => !taken.has(path)),
     differences: differences.filter(({ path }) => !taken.has(path)),
-    base: writesLayouts(order, entries) ? base.compareForm(settings) : undefined,
+    base: writesLayouts ? base.compareForm(settings) : undefined,
   }).differences
   const layoutsAfter = (edits: readonly DiffView[]): ReadonlyMap<string, Json | undefined> =>
     new Map([
@@ -78,7 +79,7 @@ export async function layOutPull(
       const after = layOut([...layoutsMerged, ...values, ...news])
       if (textOf(before) === textOf(after)) return document
       const tree = applyChanges(document, before, after)
-      return spellPulled(tree, own, its, writesLayouts(order, entries))
+      return spellPulled(tree, own, its, writesLayouts)
     },
   }
 }

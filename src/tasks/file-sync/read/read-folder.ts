@@ -37,14 +37,12 @@ export interface LeftOut {
 const filesMax = 10_000
 
 /**
- * `stemOf` returns the part of a file name that goes into the path, or undefined for an unsupported extension. Files
- * with an extension in `onlyAlone` are left out.
+ * `stemOf` returns the part of a file name that goes into the path, or undefined for an unsupported extension.
  */
 export async function filesInFolder(
   root: string,
   below: string,
   stemOf: (name: string) => string | undefined,
-  onlyAlone: readonly string[],
 ): Promise<{ readonly files: readonly SettingsFile[]; readonly leftOut: readonly LeftOut[] }> {
   const files: SettingsFile[] = []
   const leftOut: LeftOut[] = []
@@ -86,8 +84,6 @@ export async function filesInFolder(
       } else if (stem === undefined) {
         const ending = path.extname(name) === '' ? 'without an extension' : 'with this extension'
         leave(`files ${ending} are not read`)
-      } else if (onlyAlone.includes(path.extname(name).toLowerCase())) {
-        leave('in this cluster, folders are read without such files; import each on its own')
       } else
         files.push({
           file,

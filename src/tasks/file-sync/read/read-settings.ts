@@ -67,14 +67,7 @@ export interface Placing {
   readonly levels: number
   /** If absent, the extension decides. */
   readonly format?: SettingsFormat | undefined
-  /** A pipeline of an older cluster must get no new paths from the same files, unless it names a `format`. */
-  readonly isOlderCluster?: boolean
 }
-
-const readsAsBefore = ({ isOlderCluster, format }: Placing): boolean =>
-  isOlderCluster === true && format === undefined
-
-const newerExtensions = ['.toml', '.cnf', '.cfg']
 
 /** Reads a file, a folder, or standard input for `-`. Skipped files of a folder are added to `leftOut`. */
 export async function readSettings(
@@ -83,7 +76,7 @@ export async function readSettings(
   leftOut: LeftOut[] = [],
   given: Reading = {},
 ): Promise<readonly Setting[]> {
-  const reading = { ...given, keepsEmptySections: !readsAsBefore(placing) }
+  const reading = { ...given, keepsEmptySections: true }
   const settings = (await isFolder(place))
     ? await settingsInFolder(place, placing, leftOut, reading)
     : await settingsInFile(place, placing, reading)
@@ -151,12 +144,7 @@ async function settingsInFolder(
   reading: Reading,
 ): Promise<readonly Setting[]> {
   const { below, levels, format: given } = placing
-  const found = await filesInFolder(
-    root,
-    below,
-    given === 'text' ? (name) => name : stemOf,
-    readsAsBefore(placing) ? newerExtensions : [],
-  )
+  const found = await filesInFolder(root, below, given === 'text' ? (name) => name : stemOf)
   pushAll(leftOut, found.leftOut)
   const settings: Setting[] = []
   for (const { file, shown, below: prefix, holds } of found.files) {

@@ -1,6 +1,6 @@
 /** Shapes settings, and asks the cluster whether their lists may get sealed parts. */
-import { hasFeature, ruleMatches } from '../../../core/approval/index.js'
-import { readLevel, type SealTarget } from '../../../client/api/index.js'
+import { ruleMatches } from '../../../core/approval/index.js'
+import type { SealTarget } from '../../../client/api/index.js'
 import { readPolicies, type ClusterReads } from '../../../client/api/internal.js'
 import { readReadership } from '../../../client/changes/index.js'
 import type { Setting } from './read-settings.js'
@@ -8,8 +8,6 @@ import { shapeSettings, type Shaping, type Stored } from './shape-settings.js'
 import { fieldPathOf } from '../../../domain/formats/index.js'
 
 export interface ClusterShaping extends Omit<Shaping, 'maySplit'> {
-  /** The feature level of the genesis. Readers that cannot join parts refuse a cluster that was founded with them. */
-  readonly foundedAt: number
   readonly sealFor: () => Promise<readonly SealTarget[]>
 }
 
@@ -25,8 +23,7 @@ export async function shapeForCluster(
     maySplit: (list) => lists.push(list) > 0,
   })
   if (lists.length === 0) return wanted
-  const [level, governed, readership, services] = await Promise.all([
-    readLevel(client),
+  const [governed, readership, services] = await Promise.all([
     readPolicies(client),
     readReadership(client),
     options.sealFor(),
@@ -42,7 +39,6 @@ export async function shapeForCluster(
   return shapeSettings(settings, entries, {
     ...options,
     maySplit: (list, parts, isAsked) =>
-      hasFeature(isAsked ? level : options.foundedAt, 'sealedParts') &&
       (isAsked || services.length > 0) &&
       parts.every((part) => goesWith(list, part) && hidesItem(part)),
   })

@@ -1,7 +1,6 @@
 /** The view that turns a pasted or chosen file into a change. The text is never sent or stored, since it may have secrets. */
 import { useState } from 'preact/hooks'
-import { computeClusterId, isPath, type Genesis } from '../../../core/approval/index.js'
-import { CountersignError } from '../../../base/errors.js'
+import { isPath } from '../../../core/approval/index.js'
 import { badInput } from '../../../base/failures.js'
 import {
   documentBytesMax,
@@ -11,11 +10,10 @@ import {
 } from '../../../domain/formats/index.js'
 import { escapeLine } from '../../../domain/wording/review/index.js'
 import { readPasted, type Pasted } from '../../../tasks/file-sync/index.js'
-import { fetchBytes } from '../../http.js'
 import { CannotSign, useObstacles } from '../../keys/can-sign.js'
 import { Field, PageHeader, submitTo } from '../../parts/layout.js'
 import type { Query } from '../../routes.js'
-import { useAttempt, valueIn } from '../../settled.js'
+import { useAttempt } from '../../settled.js'
 import { useLive } from '../../store.js'
 import { PathTrail } from '../path-trail.js'
 import { Compared } from './compared.js'
@@ -75,7 +73,7 @@ export function Paste({ query: { prefix = '' } }: { readonly query: Query }) {
           <SourceForm
             source={source}
             change={(more) => setSource((before) => ({ ...before, ...more }))}
-            compare={async () => setPasted(await read(source, clusterId))}
+            compare={() => Promise.resolve(source).then(read).then(setPasted)}
           />
         </div>
       )}
@@ -172,19 +170,9 @@ function SourceForm({
   )
 }
 
-async function read({ folder, text, format }: Source, clusterId: string): Promise<Pasted> {
+function read({ folder, text, format }: Source): Pasted {
   const below = folder.replace(/\/?$/, '/')
   if (!isPath(below.slice(0, -1)) || !takesFiles(below))
     throw badInput('Name a folder for settings, such as /prod/shop/.')
-  return readPasted(text, format, { below, foundedAt: await readFoundingLevel(clusterId) })
-}
-
-async function readFoundingLevel(clusterId: string): Promise<number> {
-  const bytes = new Uint8Array(valueIn(await fetchBytes('/genesis')))
-  if (computeClusterId(bytes) !== clusterId)
-    throw new CountersignError(
-      'UNPROVEN',
-      'The node sent the founding document of another cluster.',
-    )
-  return (JSON.parse(new TextDecoder().decode(bytes)) as Genesis).featureLevel
+  return readPasted(text, format, below)
 }

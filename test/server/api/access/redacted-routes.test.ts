@@ -49,7 +49,7 @@ await t.test(
   'it is refused below its level, for an open change, and for a change of rules',
   async (t) => {
     const redact = (id: string) => tried('redact', id, '--reason=Pasted', '--as=alice')
-    t.match((await redact(pasted)).stdout, /FEATURE_LEVEL.*needs feature level 18/)
+    t.match((await redact(pasted)).stdout, /FEATURE_LEVEL.*level 17 is too low/)
     const raise = await carry('propose', '--title=Raise', '--set=/sys/cluster/featureLevel=18')
     t.match((await redact(open)).stdout, /still open/)
     t.match((await redact(raise)).stdout, /never redacted/)

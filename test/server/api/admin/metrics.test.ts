@@ -5,6 +5,7 @@ import { metricCatalogue } from '../../../../src/server/api/admin/metric-catalog
 import { createMetrics } from '../../../../src/server/api/admin/metrics.js'
 import { FakeNode, openedAt } from '../../../support/fake-admin-node.js'
 import { RoutineScene, routineHarness } from '../../../support/state-machine/routine-scene.js'
+import { featureLevelMax } from '../../../../src/core/approval/index.js'
 
 /** Sample lines by name with labels, as Prometheus reads them. */
 function samples(text: string): Map<string, number> {
@@ -97,7 +98,7 @@ await t.test('a leader: the figures of its status', async (t) => {
     ['countersign_changes_blocked_by_checks{state="pending"}', 2],
     ['countersign_rollouts{state="held"}', 1],
     ['countersign_rollouts{state="paused"}', 0],
-    ['countersign_feature_level', 1],
+    ['countersign_feature_level', featureLevelMax],
     ['countersign_log_time_seconds', openedAt / 1000],
     ['countersign_clock_held_back_seconds', 90],
     ['countersign_refusals_total', 5],

@@ -12,6 +12,7 @@ import { bodyBytesMax, headerBytesMax } from '../../../../src/server/api/admin/l
 import { createStatusServer } from '../../../../src/server/api/admin/server.js'
 import { StateMachineHarness } from '../../../support/state-machine/harness.js'
 import { FakeNode, openedAt, starting } from '../../../support/fake-admin-node.js'
+import { featureLevelMax } from '../../../../src/core/approval/index.js'
 
 interface Setup {
   readonly node: FakeNode
@@ -97,7 +98,7 @@ await t.test('status of a leader: everything, with the lag of each peer', async 
       startedAtMs: openedAt - 60_000,
       nowMs: openedAt + 5,
     },
-    cluster: { id: 'c1'.repeat(32), name: 'example', featureLevel: 1 },
+    cluster: { id: 'c1'.repeat(32), name: 'example', featureLevel: featureLevelMax },
     role: 'leader',
     term: 4,
     leader: { id: 'node-1', clientAddress: '127.0.0.1:7201' },
