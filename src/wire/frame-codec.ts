@@ -10,7 +10,6 @@ import {
   named,
   oneOf,
   optional,
-  orNull,
   text,
   texts,
   uint64,
@@ -138,7 +137,7 @@ const cosignature = message(
     /** Timestamp and signature: the part of a C2SP cosignature after the key id. */
     signature: exactBytes(72),
     /** The checkpoint's signature by the log key. */
-    logSignature: orNull(exactBytes(64)),
+    logSignature: exactBytes(64),
   },
   'cosignature',
 )

@@ -370,7 +370,6 @@ const printedPages: TidyRule = (tree) =>
         /\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g,
       )) {
         const text = tree.get(page)
-        if (text?.startsWith('Moved to ') === true) return `${page} has moved: name its new place.`
         if (text === undefined || (anchor !== undefined && !anchorsOf(text).has(anchor))) {
           return `${address} leads nowhere.`
         }
@@ -382,7 +381,6 @@ const printedPages: TidyRule = (tree) =>
 /** The index links to every page of the manual, and the menu of the site is made from it. */
 const indexedPages: TidyRule = (tree) =>
   filesWhere(tree, (file) => /^docs\/(?!decisions\/)[a-z/-]+\.md$/.test(file))
-    .filter(([, text]) => !text.startsWith('Moved to '))
     .filter(
       ([file]) =>
         tree.get('docs/README.md')?.includes(`(${path.posix.relative('docs', file)})`) !== true,

@@ -107,7 +107,6 @@ const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: 
     tree: {
       'src/a.ts': "'docs/a.md#one'\n'docs/a.md#old'\n'docs/a.md#two'\n'docs/b.md'\n'docs/c.md'\n",
       'docs/a.md': '<a id="old"></a>\n# One\n',
-      'docs/b.md': 'Moved to [A](a.md).\n',
     },
     at: ['src/a.ts:3', 'src/a.ts:4', 'src/a.ts:5'],
   },
@@ -125,7 +124,6 @@ const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: 
       'docs/README.md': '[A](a.md)\n',
       'docs/a.md': '# A\n',
       'docs/b.md': '# B\n',
-      'docs/c.md': 'Moved to [A](a.md).\n',
     },
     at: ['docs/b.md:1'],
   },

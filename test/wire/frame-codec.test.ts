@@ -92,7 +92,7 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
     size: number,
     root: fc.uint8Array({ minLength: 32, maxLength: 32 }),
     signature: fc.uint8Array({ minLength: 72, maxLength: 72 }),
-    logSignature: fc.option(fc.uint8Array({ minLength: 64, maxLength: 64 })),
+    logSignature: fc.uint8Array({ minLength: 64, maxLength: 64 }),
   }),
   record({ kind: kind('stamp'), id: number, envelope }),
   record({

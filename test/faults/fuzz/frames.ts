@@ -86,7 +86,7 @@ const peerFrames: readonly Frame[] = [
     size: 9,
     root: new Uint8Array(32),
     signature: new Uint8Array(72),
-    logSignature: null,
+    logSignature: new Uint8Array(64),
   },
   {
     kind: 'vitals',

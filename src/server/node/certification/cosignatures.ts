@@ -237,7 +237,7 @@ export class CosignRound {
     if (!cosignatureVerifier(key).verify(text, signature)) return
     this.#cosigned.set(from, { name: key.name, keyId: key.keyId, signature })
     const logKey = logKeys?.get(from)
-    if (logKey === undefined || logSignature === null) return
+    if (logKey === undefined) return
     if (!ed25519NoteVerifier(logKey).verify(text, logSignature)) return
     const { name, keyId } = logKey
     this.#signed.set(from, { name, keyId, signature: logSignature })

@@ -46,7 +46,7 @@ await t.test('a bad signature of the log is left out: it would spoil the note', 
   const round = roundOf(['a', 'b', 'c'])
   const { logSignature: another } = signedBy('b')
   round.take('a', { ...signedBy('a'), logSignature: another })
-  round.take('b', { ...signedBy('b'), logSignature: null })
+  round.take('b', { ...signedBy('b'), logSignature: new Uint8Array(64) })
   t.notOk(round.isCertified, 'nobody has signed as the log')
   round.take('c', signedBy('c'))
   t.ok(round.isCertified)

@@ -16,7 +16,7 @@ function signedBy(node: string, root: Uint8Array) {
   if (signer === undefined) throw new Error(node)
   const text = renderCheckpoint({ origin, size: BigInt(size), root })
   const { signature } = cosign(text, 1n, { name: cosignerName(origin, node), signer })
-  return { size, root, signature, logSignature: null }
+  return { size, root, signature, logSignature: new Uint8Array(64) }
 }
 
 function nodeA(own = (at: number) => Promise.resolve(rootAt(at))) {

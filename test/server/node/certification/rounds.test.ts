@@ -24,8 +24,8 @@ const activation = (path: string) => ({ kind: 'activated', written: [{ path }] }
 class Fixture {
   readonly clock = new ManualClock()
   readonly away = new Set<string>()
-  /** Builds that do not sign as the log when they cosign. */
-  readonly older = new Set<string>()
+  /** Nodes whose signature as the log is invalid. */
+  readonly missigning = new Set<string>()
   readonly asked: number[] = []
   readonly proposed: Command[] = []
   votersBefore: readonly string[] = []
@@ -88,7 +88,9 @@ class Fixture {
     const seconds = BigInt(Math.floor(this.clock.wallMs() / 1000))
     const cosigner = { name: cosignerName(origin, by), signer: own.cosigner }
     const { signature } = cosign(text, seconds, cosigner)
-    const logSignature = this.older.has(by) ? null : signNote(text, origin, own.log).signature
+    const logSignature = this.missigning.has(by)
+      ? new Uint8Array(64)
+      : signNote(text, origin, own.log).signature
     this.cosignatures.received(by, { size, root, signature, logSignature })
     this.cosigned.received(by, { size, root, signature, logSignature })
   }
@@ -291,7 +293,7 @@ await t.test('a leader whose key does not count any more has the others sign', a
 
 await t.test('a quorum is not enough while nobody in it has signed as the log', async (t) => {
   const fixture = new Fixture()
-  for (const id of ['a', 'b']) fixture.older.add(id)
+  for (const id of ['a', 'b']) fixture.missigning.add(id)
   fixture.away.add('c')
   fixture.certifier.leadershipChanged()
   await fixture.pass(0)
