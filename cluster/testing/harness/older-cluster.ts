@@ -5,7 +5,7 @@ import path from 'node:path'
 import {
   decodeGenesis,
   featureLevelMax,
-  hasFeature,
+  predates,
   reportersGroup,
   type Genesis,
   type Rule,
@@ -45,18 +45,16 @@ function olderGenesis(genesis: Genesis, level: number): Genesis {
   const older = {
     ...genesis,
     featureLevel: level,
-    people: hasFeature(level, 'safeguards')
-      ? people
-      : people.map((one) => without(one, 'accounts')),
+    people: predates(level, 'safeguards') ? people.map((one) => without(one, 'accounts')) : people,
     policies: policies
       .filter(
-        ({ document }) => hasFeature(level, 'emergencies') || !document.rules.some(isEmergency),
+        ({ document }) => !(predates(level, 'emergencies') && document.rules.some(isEmergency)),
       )
       .map(({ name, document }) => ({
         name,
         document: { ...document, rules: document.rules.map((rule) => olderRule(rule, level)) },
       })),
-    floor: hasFeature(level, 'standingApprovals') ? minimum : without(minimum, 'lowRiskPipelines'),
+    floor: predates(level, 'standingApprovals') ? without(minimum, 'lowRiskPipelines') : minimum,
   }
   const rules = older.policies.flatMap(({ document }) => document.rules)
   return rules.some(({ bake }) => bake?.reports !== undefined) ? older : withoutReporter(older)
@@ -67,7 +65,7 @@ const isEmergency = ({ kind }: Rule): boolean => kind === 'emergency'
 /** Only rules with stages took reports. Before those, only deployments had a rollback. */
 function olderRule(rule: Rule, level: number): Rule {
   const { bake, stages, paths } = rule
-  if (hasFeature(level, 'unitReports'))
+  if (!predates(level, 'unitReports'))
     return bake && !stages ? { ...rule, bake: without(bake, 'reports') } : rule
   const plain = without(rule, 'secrets')
   if (bake?.overlap === undefined) return plain

@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander'
-import { hasFeature, isAbortOnly } from '../../core/approval/index.js'
+import { predates, isAbortOnly } from '../../core/approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { definedFields } from '../../base/defined-fields.js'
@@ -126,7 +126,7 @@ async function previewRefusal(
   const client = await session.client()
   const { signer } = await session.signer()
   if (signer.description !== undefined) {
-    if (kind === 'config' && hasFeature(await readLevel(client), 'lateRollbacks')) return undefined
+    if (kind === 'config' && !predates(await readLevel(client), 'lateRollbacks')) return undefined
     session.output.note('Touch your key to have the rollback checked. Nothing is proposed yet.')
   }
   const preview = await previewMessage(client, message, signer).catch(() => undefined)

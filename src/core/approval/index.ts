@@ -36,7 +36,7 @@ export {
   features,
   hasFeature,
   requireKnownLevel,
-  type Feature,
+  type OldFeature,
 } from './bodies/features.js'
 export {
   decodeDocument,

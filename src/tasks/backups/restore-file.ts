@@ -2,7 +2,7 @@
 import path from 'node:path'
 import {
   decodeRecovery,
-  hasFeature,
+  predates,
   readOldCluster,
   restoreName,
   type GenesisNode,
@@ -85,7 +85,7 @@ export function restoreLines(
     `  prepared      ${exactTime(at)}`,
     '  closed        all open changes; propose them again if they are still needed',
     '  ended         the pre-approved rollbacks of earlier changes; use `rollback --propose`',
-    ...(!hasFeature(featureLevel, 'safeguards')
+    ...(predates(featureLevel, 'safeguards')
       ? [
           '  UNSETTLED     unfinished rollouts and unratified emergencies stop edges; settle them at once',
         ]
@@ -93,7 +93,7 @@ export function restoreLines(
           '  rolled back   all rollouts that had not reached everybody',
           '  kept          unratified emergencies; at their deadline they raise an alarm, and stay',
         ]),
-    ...(hasFeature(featureLevel, 'standingApprovals') ? standingLines(standing) : []),
+    ...(predates(featureLevel, 'standingApprovals') ? [] : standingLines(standing)),
     ...nodes.flatMap((node, n) => nodeLines(node, n === 0 ? 'new nodes' : '')),
     '  removed       all old nodes; their ids cannot be used again',
     `  old nodes     ${old === null ? 'the document says nothing about them' : oldNodesText[old]}`,

@@ -5,6 +5,7 @@ import {
   listOfPart,
   abortOnlyPlan,
   hasFeature,
+  predates,
   isId,
   isPath,
   pathAdvice,
@@ -232,12 +233,12 @@ async function planOfRevocation(
   })
   if (isRotation && (lasts ?? standing) === undefined) {
     const level = await readLevel(client)
-    if (hasFeature(level, 'rotations') && !hasFeature(level, 'retiredSecrets'))
+    if (!predates(level, 'rotations') && !hasFeature(level, 'retiredSecrets'))
       return { plan: 'none' }
   }
   if (!ops.some(({ action, path }) => action === 'delete' && deploymentAt(path))) return undefined
   const level = await readLevel(client)
-  return hasFeature(level, 'rollback') && !hasFeature(level, 'safeguards')
+  return predates(level, 'safeguards') && !predates(level, 'rollback')
     ? { plan: 'none' }
     : undefined
 }

@@ -5,7 +5,7 @@ import {
   fileGlobsOf,
   isPath,
   predates,
-  type Feature,
+  type OldFeature,
   type Op,
   type PolicyDocument,
   type SchemaDocument,
@@ -18,7 +18,7 @@ import type { ConfigReads } from '../../node/ports/index.js'
 type Reads = Pick<ConfigReads, 'list' | 'status'>
 
 interface Consequence {
-  readonly feature: Feature
+  readonly feature: OldFeature
   readonly folder: string
   readonly concerns: (document: unknown, reads: Reads) => boolean
   readonly text: (names: string) => string
