@@ -113,7 +113,7 @@ function removed(nodeId: string): PeerRefused {
 }
 
 function tooOld(nodeId: string): PeerRefused {
-  const message = `${quoted(nodeId)} runs a version older than ${oldestPeer.version}, which cannot work with newer nodes. Stop all nodes, upgrade them, and start them again (docs/operating/upgrading.md#upgrade-a-cluster).`
+  const message = `${quoted(nodeId)} runs a version older than ${oldestPeer.version}, which cannot work with newer nodes. Stop all nodes, upgrade them, and start them again (docs/operating/upgrading.md#older-data).`
   return {
     kind: 'refused',
     error: new CountersignError('PEER_REFUSED', message, { details: { isTooOld: true } }),
