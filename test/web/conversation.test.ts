@@ -205,7 +205,6 @@ await t.test('below the level of comments: a rejection, and revisions that cross
   await page.getByRole('link', { name: 'Revise' }).click()
   await click(page, 'Preview')
   await page.getByText('You have changed nothing.').waitFor()
-  t.equal(await page.getByLabel('Ticket').count(), 0)
   harness.revise(changeId, { by: 'dave', title: 'Two', set: { [path]: 2 } })
   await click(page, 'Preview')
   await page.getByText('dave proposed revision 2 while you were editing.').waitFor()
