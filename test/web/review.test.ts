@@ -267,6 +267,7 @@ await t.test('a stale change names what overtook it, and can be proposed again',
   const links = await page.locator('.change-side a').all()
   t.same(await Promise.all(links.map((link) => link.getAttribute('href'))), [
     `#/changes/${first.changeId}`,
+    `#/redact?change=${changeId}`,
     `#/propose?like=${changeId}`,
   ])
   await looksRight(t, page, 'review-stale')
