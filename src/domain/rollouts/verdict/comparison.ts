@@ -95,7 +95,7 @@ export function advanceComparison(
   nowMs: Ms,
 ): Comparison | Outcome | 'void' {
   const first = replicas.find((one) => one.unit === before.first.unit && isHeard(one))
-  const attempt = first && first.comparison
+  const attempt = first?.comparison
   if (haveOthersRecovered(before, replicas)) return 'void'
   if (first === undefined || attempt?.changeId !== before.changeId) {
     // A single replica may be stopped by a probe after its restart. Otherwise newer values have come, or it is gone.

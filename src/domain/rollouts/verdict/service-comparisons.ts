@@ -153,7 +153,7 @@ export class ServiceComparisons {
   answerTo(unit: KnownUnit | undefined, nowMs: Ms): Turn {
     if (unit !== undefined && this.#order?.unit === unit.unit) return this.#order.turn
     const { min, perReplica, max } = askAgainMs
-    const { kind, changeId } = (unit && unit.comparison) ?? {}
+    const { kind, changeId } = unit?.comparison ?? {}
     if (changeId === undefined) {
       if (!this.isExpected) return noComparison
       return { state: 'wait', askAgainMs: Math.min(max, min + perReplica * this.#size) }
