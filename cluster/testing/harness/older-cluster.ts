@@ -15,12 +15,20 @@ import { exampleKeys } from '../../../src/server/node/config/index.js'
 import { initialiseDataDirectory } from '../../../src/server/storage/index.js'
 import { reporterId } from '../../../src/tasks/provisioning/index.js'
 
-/** Rewrites the folder that `init` has just written. No node may have run from it. */
-export async function lowerLevel(directory: string, level: number): Promise<void> {
+/**
+ * Rewrites the folder that `init` has just written. No node may have run from it. With `isUnstated`, the genesis says 16
+ * and has its level in the nodes' owner, as 0.5 and 0.6 wrote that of a public cluster.
+ */
+export async function lowerLevel(
+  directory: string,
+  level: number,
+  { isUnstated = false } = {},
+): Promise<void> {
   if (level === featureLevelMax) return
   const at = (...names: readonly string[]): string => path.join(directory, ...names)
   const founded = JSON.parse(await readFile(at('genesis.json'), 'utf8')) as Genesis
-  const bytes = encodeCanonical(asJson(olderGenesis(founded, level)))
+  const older = olderGenesis(founded, level)
+  const bytes = encodeCanonical(asJson(isUnstated ? withUnstatedLevel(older) : older))
   const decoded = decodeGenesis(bytes)
   if (decoded.kind === 'refused') throw new Error(decoded.refusal.message)
   const { clusterId, genesis } = decoded
@@ -58,6 +66,11 @@ function olderGenesis(genesis: Genesis, level: number): Genesis {
   }
   const rules = older.policies.flatMap(({ document }) => document.rules)
   return rules.some(({ bake }) => bake?.reports !== undefined) ? older : withoutReporter(older)
+}
+
+function withUnstatedLevel(genesis: Genesis): Genesis {
+  const owner = `founder at level ${genesis.featureLevel}`
+  return { ...genesis, featureLevel: 16, nodes: genesis.nodes.map((one) => ({ ...one, owner })) }
 }
 
 const isEmergency = ({ kind }: Rule): boolean => kind === 'emergency'

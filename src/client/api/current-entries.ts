@@ -2,6 +2,7 @@
 import {
   epochPath,
   featureLevelPath,
+  understatedLevel,
   isServiceOfPerson,
   kindOfPath,
   type ChangeKind,
@@ -99,18 +100,23 @@ export function valueOf(content: EntryView['content'] | WrittenPath['content']):
   }
 }
 
-/** Returns the cluster's feature level, as the node reports it. */
+/** Returns the level of the cluster's document. That says 16 if 0.5 or 0.6 founded it, until it is raised. */
 export async function readLevel(client: Pick<CountersignClient, 'get'>): Promise<number> {
   const { entries } = await readCurrent(client, [featureLevelPath])
   const content = entries.get(featureLevelPath)?.content
   return content?.kind === 'value' ? Number(content.value) : 1
 }
 
-/** For what a lower level would accept although it does harm there, or would refuse only after other steps. */
+/**
+ * For what a lower level would accept although it does harm there, or would refuse only after other steps. A client
+ * without `status` can ask for no level that {@link readLevel} understates.
+ */
 export async function requireLevel(
-  client: Pick<CountersignClient, 'get'>,
+  client: Pick<CountersignClient, 'get'> & Partial<Pick<CountersignClient, 'status'>>,
   needed: number = supportedLevel,
 ): Promise<void> {
-  const level = await readLevel(client)
+  const written = await readLevel(client)
+  const mayBeHigher = written < needed && written === understatedLevel
+  const level = (mayBeHigher ? await client.status?.() : undefined)?.featureLevel ?? written
   if (level < needed) throw CountersignError.fromRefusal(levelTooLow(level))
 }

@@ -1,5 +1,6 @@
 /** Bases a change on the values from before a running rollout, so that it can take that rollout's place. */
 import {
+  features,
   replacedBy,
   replacesPath,
   type Hex16,
@@ -31,7 +32,7 @@ export async function asReplacement(
     const message = `Change ${shortId(changeId)} cannot be replaced: ${why}.`
     throw badInput(message, 'Run the command again without --replace.')
   }
-  await requireLevel(client)
+  await requireLevel(client, features.replacements)
   const { opened } = openChange(change, { changeId, clusterId })
   const base = new Map(opened.body.base.map(({ path, modRevision }) => [path, modRevision]))
   const added = request.ops.find(({ action, path }) => action === 'delete' && base.get(path) === 0)

@@ -6,7 +6,7 @@ import type { Genesis, GenesisNode } from './documents/types.js'
 
 type Founding = Pick<Genesis, 'featureLevel' | 'nodes'>
 
-const writtenLevel = 16
+export const understatedLevel = 16
 
 /** Builds before level 17 always wrote `founder`, so no older genesis has such a label. */
 const labels: ReadonlyMap<number, string> = new Map([
@@ -15,7 +15,7 @@ const labels: ReadonlyMap<number, string> = new Map([
 ])
 
 export function foundingLevelOf({ featureLevel, nodes }: Founding): number {
-  if (featureLevel !== writtenLevel) return featureLevel
+  if (featureLevel !== understatedLevel) return featureLevel
   const found = [...labels].find(([, label]) => nodes.every(({ owner }) => owner === label))
   return found?.[0] ?? featureLevel
 }

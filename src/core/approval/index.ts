@@ -178,7 +178,7 @@ export { changesRedactedBy, isChangePath, isRedaction, pathOfChange } from './re
 export { isPartOf } from './readership.js'
 export { groupsClaimOf, isSameProvider, loginReaders } from './documents/login-readers.js'
 export { privacy } from './documents/readers.js'
-export { foundingLevelOf, ownerOfNode } from './founding-level.js'
+export { foundingLevelOf, ownerOfNode, understatedLevel } from './founding-level.js'
 export { computeClusterId, decodeGenesis, genesisDocuments } from './genesis.js'
 export { mayBindTogether } from './rules/inspection.js'
 export { checkRulesSatisfiable } from './rules/satisfiable.js'

@@ -3,6 +3,7 @@
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
+import type { StatusView } from '../../../src/client/api/index.js'
 import { featureLevelMax, featureLevelPath } from '../../../src/core/approval/index.js'
 import { raiseCommand } from '../../../src/domain/wording/documents/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
@@ -15,7 +16,7 @@ const policyOf = (paths: readonly string[], more = {}): string =>
     rules: [{ id: 'more', paths, propose: { groups: ['operators'] }, need, ...more }],
   })
 
-async function clusterAt(t: Test, level: number) {
+async function clusterAt(t: Test, level: number, how: { readonly isUnstated?: boolean } = {}) {
   const workingDirectory = t.testdir({
     'many.env': Array.from({ length: 300 }, (_, n) => `A${1000 + n}=1\n`).join(''),
     'list.yaml': 'users: [{name: a, password: green-tea-1}]\n',
@@ -23,8 +24,10 @@ async function clusterAt(t: Test, level: number) {
   })
   const directory = path.join(workingDirectory, '.countersign')
   await run(['init', '--example'], { workingDirectory })
-  await lowerLevel(directory, level)
-  const client = await loneMachine(directory)
+  await lowerLevel(directory, level, how)
+  const lone = await loneMachine(directory)
+  const status = () => Promise.resolve({ featureLevel: level } as StatusView)
+  const client = how.isUnstated === true ? { ...lone, status } : lone
   const cli = async (line: string, by = 'alice') => {
     const words = (line.match(/"[^"]* [^"]*"|\S+/g) ?? []).map((word) => word.replace(/^"|"$/g, ''))
     return (await run([...words, '--as', by, '--yes', '--json'], { workingDirectory, client })).json
@@ -68,6 +71,22 @@ const tooLow = (level: number) => ({
   code: 'FEATURE_LEVEL',
   message: `The cluster's feature level ${level} is too low for this. Raise it: ${raiseCommand}`,
 })
+
+await t.test(
+  'a cluster that 0.6 founded is at level 18, although its genesis says 16',
+  async (t) => {
+    const { cli, carry, valueAt } = await clusterAt(t, 18, { isUnstated: true })
+    t.match(await valueAt(featureLevelPath), { value: 16 })
+    const first = await carry('propose --title First --set /prod/a=1')
+    await carry('propose --title Second --set /prod/a=2')
+    await carry('propose --title Schema --set-file /sys/schemas/shop=schema.yaml')
+    await carry(
+      'propose --title Auditors --set /sys/groups/auditors={"name":"auditors","purpose":"x","members":["alice"]}',
+    )
+    t.match(await cli(`redact ${first} --reason Pasted`), { ok: true })
+    t.match((await cli('propose --safe-defaults')).error, tooLow(18))
+  },
+)
 
 const set = 'propose --title x --set /prod/a=1'
 
