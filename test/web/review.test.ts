@@ -9,11 +9,10 @@ import { diffVerified, faultsOf, picture } from './browser.js'
 import { looksRight } from './lists.js'
 import { ReviewHarness } from './review-harness.js'
 import { keyActive, openKey, plain, pageHarnessOf } from './signing-harness.js'
-import { featureLevelMax } from '../../src/core/approval/index.js'
 
 /** With the key of carol. */
-async function reviewing(t: Test, featureLevel?: number) {
-  const pageHarness = await pageHarnessOf(t, new ReviewHarness(featureLevel), '/key')
+async function reviewing(t: Test) {
+  const pageHarness = await pageHarnessOf(t, new ReviewHarness(), '/key')
   const { page } = pageHarness
   await openKey(page, plain)
   await keyActive(page)
@@ -92,7 +91,7 @@ await t.test('a missing report is marked, since no mark means no warning', async
 })
 
 await t.test('60 values: a row each, a filter, and the buttons stay in view', async (t) => {
-  const { page, harness, visit } = await reviewing(t, featureLevelMax)
+  const { page, harness, visit } = await reviewing(t)
   await visit(harness.large(), 'Size all services')
   t.equal(await page.locator('.differences .one-row').count(), 60)
   await looksRight(t, page, 'review-large')
@@ -130,7 +129,7 @@ await t.test('a new key is shown in sentences, and a deployment as facts', async
 })
 
 await t.test('a policy is shown in sentences, also in the dialog', async (t) => {
-  const { page, harness, visit } = await reviewing(t, featureLevelMax)
+  const { page, harness, visit } = await reviewing(t)
   await visit(harness.weakerPolicy(), 'Tidy the policy')
   const policy = at(page, '/sys/policies/prod')
   await policy.getByText("is 1h instead of the cluster's default of 72h").waitFor()
