@@ -4,7 +4,7 @@
  */
 import type { Id, Ms, UnitReport } from '../../core/approval/index.js'
 import { maxOf } from '../../base/lists.js'
-import { isHeldBack } from './held-back.js'
+import { hasGonePast, isHeldBack } from './held-back.js'
 import type { Details } from './report-labels.js'
 import type { Cure, KnownUnit, Problem, Trouble } from './types.js'
 
@@ -127,9 +127,12 @@ export function problemOf(entry: Entry): KnownUnit['problem'] {
   if (state === 'silent' && relay === null) {
     return { kind: 'silent', revision: report.revision, since: heardAt + everyMs }
   }
-  return isHeldBack(entry.details, problem)
-    ? (death?.problem ?? problem)
-    : (problem ?? death?.problem)
+  const { details } = entry
+  const isOtherwiseWell =
+    problem?.kind === 'refused' &&
+    (isHeldBack(details, problem) ||
+      hasGonePast({ ...details, revision: report.revision }, problem))
+  return isOtherwiseWell ? (death?.problem ?? problem) : (problem ?? death?.problem)
 }
 
 export function knownOf(entry: Entry): KnownUnit {

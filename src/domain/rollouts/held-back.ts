@@ -10,6 +10,15 @@ export function isHeldBack(
   return problem?.kind === 'refused' && unit.heldBack?.includes(problem.revision) === true
 }
 
+/** True if it lists nothing that it lacks, and runs on past the change that it has not kept. A replica of 0.6 says no more. */
+export function hasGonePast(
+  { revision, heldBack, skipped }: Pick<KnownUnit, 'revision' | 'heldBack' | 'skipped'>,
+  problem: Problem | undefined,
+): boolean {
+  if (problem?.kind !== 'refused' && problem?.kind !== 'reverted') return false
+  return !heldBack?.length && !skipped?.length && revision > 0 && problem.revision <= revision
+}
+
 /** A unit that has passed a stop with a change, or with its rollback, runs that although its revision is older. */
 export function withAhead(unit: KnownUnit, at = 0, rolledBackAt = 0): KnownUnit {
   const { ahead } = unit
@@ -22,7 +31,8 @@ export function asSeenFrom(at: Revision | undefined, known: KnownUnit): KnownUni
   // A rollback would not help a unit that cannot verify the change, so that one is only behind.
   const isSkipped = at !== undefined && known.skipped?.includes(at) === true
   const unit = isSkipped ? { ...known, revision: Math.min(known.revision, at - 1) } : known
-  if (!isSkipped && hasGivenUp(unit)) {
+  const isAboutAnother = hasGonePast(unit, unit.problem) && unit.problem?.revision !== at
+  if (isAboutAnother || (!isSkipped && hasGivenUp(unit))) {
     const { problem: _problem, trouble: _trouble, ...ordinary } = unit
     return at !== undefined && unit.heldBack?.includes(at) === true ? asHolding(at, unit) : ordinary
   }

@@ -1,8 +1,9 @@
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
+import { queueKeyOf, queueOf, turnAt, UnitRegistry } from '../../../src/domain/rollouts/index.js'
 import type { KnownUnit } from '../../../src/domain/rollouts/types.js'
 import { failureOf } from '../../../src/domain/rollouts/stage-evidence.js'
-import { evaluated, plainChange, problem, unit } from './fleet.js'
+import { evaluated, fleet, inTurn, plainChange, problem, unit } from './fleet.js'
 
 const changes = [10, 20, 30, 40].map((index) => plainChange(index))
 
@@ -30,4 +31,30 @@ await t.test('a skipped change is not applied, whatever the unit has taken since
 await t.test('a unit that lists nothing has not applied the change that it refuses', async (t) => {
   const states = verdicts({ heldBack: [], ...problem('refused', 20) }).split(' ')
   t.strictSame(states.slice(0, 3), ['applied', 'refused!', 'applied'])
+})
+
+await t.test('a unit that lists nothing, and has gone past what it refuses', async (t) => {
+  const waiting = { revision: 30, ...problem('refused', 20), ...inTurn('waiting', 40) }
+  const queued = changes.map((reach) => ({ reach, applied: 90 }))
+  const queue = atOnce(queueOf(fleet(3, waiting), queued))
+  t.strictSame(
+    fleet(3).map((one) => turnAt(queue, queueKeyOf(one), 60_000).state),
+    ['go', 'wait', 'wait'],
+    'restarts in its turn',
+  )
+
+  const registry = new UnitRegistry({ startedAt: 0 })
+  const refused = { kind: 'refused', revision: 20 } as const
+  const seen: (string | undefined)[] = []
+  for (let second = 1; second <= 10; second++) {
+    const run = second === 1 ? 'first' : 'second'
+    const units = [{ unit: 'shop-1', reads: ['/prod/'], revision: 30, run, problem: refused }]
+    registry.take(
+      { person: 'shop', everyMs: 1000, units, source: run, at: second * 1000 },
+      second * 1000,
+    )
+    atOnce(registry.advance(second * 1000))
+    seen.push(atOnce(registry.units())[0]?.problem?.kind)
+  }
+  t.ok(seen.includes('died'), 'is seen to crash')
 })
