@@ -419,7 +419,7 @@ const rows = {
     { runbook: 'the-audit-log-is-damaged-or-incomplete' },
   ),
   NOT_CERTIFIED: notFound(
-    'Too few nodes have cosigned this part of the audit log so far. Try again in a moment, and check `countersign status` for missing nodes. The audit log needs feature level 3.',
+    'Too few nodes have cosigned this part of the audit log so far. Try again in a moment, and check `countersign status` for missing nodes.',
     { retryable: true },
   ),
   UNKNOWN_TILE: notFound(

@@ -182,7 +182,7 @@ function print(
   output.note(
     others === undefined
       ? sendText(terms)
-      : 'Run the line once, with version 0.6 or newer, on a machine that may hold the keys of all these environments. Send it privately.',
+      : 'Run the line once, on a machine that may hold the keys of all these environments. Send it privately.',
   )
   const warning = warningOf(terms)
   if (warning !== undefined) output.warn(warning)

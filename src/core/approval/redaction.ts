@@ -1,6 +1,6 @@
 /**
  * A *redaction* withholds past changes from all but their auditors (docs/operating/redaction.md). It is a restriction
- * whose paths stand for changes. Older edges can verify such a document, so it does not stop them.
+ * whose paths stand for changes.
  */
 import type { Readers } from './documents/types.js'
 import type { Hex16, Path } from './types.js'

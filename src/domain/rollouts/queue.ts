@@ -13,7 +13,7 @@ import type { Reach } from './reach.js'
 import { standingsOf, type Standing } from './standing.js'
 import type { KnownUnit, Turn } from './types.js'
 
-/** A unit that takes turns has said so by then. Others, such as older builds, then hold nobody up. */
+/** A unit that takes turns has said so by then. Others then hold nobody up. */
 export const announcedMs = 5000
 /** Healthy units wait this long to see whether a rollback helps the failing ones. */
 const unconfirmedMsMax = 60_000

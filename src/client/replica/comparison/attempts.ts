@@ -194,7 +194,7 @@ export class Attempts {
       else if (phase.kind === 'earlier' && compared === phase.changeId && !triesEarlier)
         this.#switchTo({ kind: 'approved', changeId: compared })
     } else if (this.#mayOffer()) {
-      // Behind an older node or edge no order would come, and the nodes must not wait for an attempt.
+      // If the question is refused, no order will come, and the nodes must not wait for an attempt.
       this.#say(state === 'free' ? undefined : { kind: 'offer' })
       if (compared !== undefined)
         await this.#begin(triesEarlier ? 'earlier' : 'approved', compared).catch(() => undefined)
