@@ -2,6 +2,7 @@
 export { partIds, partOf } from './change-parts.js'
 export { firstOf, linkedId, linkMark, markIn } from './linked-change.js'
 export type * from './types.js'
+export type * from './report-types.js'
 export type * from './documents/types.js'
 export type { IsolatedNode, LearnedAction } from './documents/autopilot.js'
 export type { FederatedCluster } from './documents/federation.js'
@@ -21,13 +22,6 @@ export { decodeReadToken, decodeReport, decodeSamples } from './bodies/unlogged.
 export { decodePlainReport, reasonOf, textBytesOf } from './bodies/report.js'
 export { artifactOf, attemptHealths, detailNames, unwrittenEnd } from './bodies/report-details.js'
 export { fitReadMode, isReadMode, parseReadMode, placesOf } from './bodies/read-mode.js'
-export type {
-  FileInput,
-  ReadMode,
-  ReportDetails,
-  ReportedAttempt,
-  ReportedTurn,
-} from './report-types.js'
 export {
   clockPath,
   featureLevelMax,

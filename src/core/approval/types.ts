@@ -4,7 +4,6 @@
  *
  * `Ms` is log time (the cluster's agreed clock) in milliseconds since the Unix epoch. `Revision` is a log index.
  */
-import type { ReportDetails } from './report-types.js'
 import type { UnitRecord } from './unit-record.js'
 import type { Json } from '../signing/json.js'
 
@@ -326,44 +325,6 @@ export interface UnitProblem {
   /** How long it has lasted, if the receiver cannot know. Silence counts from the first missing report. */
   readonly forMs?: number
 }
-
-/** What one unit says of itself. */
-export interface UnitReport extends Reader, ReportDetails {
-  /** The prefixes and paths that it reads, as a watch names them. */
-  readonly reads: readonly string[]
-  /** It runs with everything that was delivered to it up to this revision. */
-  readonly revision: Revision
-  /** Random, and new at each start of the unit, so that a crash between two reports shows. */
-  readonly run?: string
-  readonly problem?: UnitProblem
-  /** `left`: it has shut down in good order. `unreporting`: it only reads, and its node or edge speaks for it. */
-  readonly presence?: 'left' | 'unreporting'
-  /** The person whom a node or an edge has authenticated as the sender. Absent if that is the signer. */
-  readonly person?: Id
-}
-
-/** Type `report`: what units have applied. It never goes into the log. */
-export interface ReportBody {
-  readonly v: 1
-  readonly clusterId: Hex32
-  readonly person: Id
-  readonly keyId: Hex32
-  /** Random, and new at each start of the signing process. */
-  readonly source: Hex16
-  /** The signer's clock. It rises with each report of a source. */
-  readonly at: Ms
-  /** The source reports at least this often. */
-  readonly everyMs: number
-  /**
-   * Set by a node or an edge that reports for others: how many units it has in all. It sends only some each time, and
-   * its own silence says nothing about them.
-   */
-  readonly relays?: number
-  readonly units: readonly UnitReport[]
-}
-
-/** A report without a signature. The node or edge that receives it signs for its units. */
-export type PlainReport = Pick<ReportBody, 'everyMs' | 'units'>
 
 export interface UnitCounts {
   /** The reporting units that the change has reached. */

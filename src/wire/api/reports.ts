@@ -1,5 +1,5 @@
 /** The methods of `Config` about what units have applied. */
-import { attemptHealths, type PlainReport } from '../../core/approval/index.js'
+import type { PlainReport } from '../../core/approval/index.js'
 import type { Adoption, Straggler } from '../../domain/rollouts/index.js'
 import type { Envelope } from '../../core/signing/index.js'
 import { countersign, malformed } from '../protobuf.js'
@@ -87,7 +87,7 @@ const unitReport = message(() => v1.UnitReport, {
     message(() => v1.ReportedAttempt, {
       kind: word('offer', 'ended', 'earlier', 'approved'),
       changeId: optional(text),
-      health: optional(word(...attemptHealths)),
+      health: optional(word('starting', 'healthy', 'failing', 'declined')),
     }),
   ),
   isRestartDue: optional(flag),

@@ -117,7 +117,13 @@ await t.test('the labels that the manual shows stand for fields, and no others d
   )
   const { artifact, isWaiting, ahead, early, comparison, isOnlyWritten, driftedAt } = every
   t.strictSame(detailsOf(report), {
-    ...{ artifact, isWaiting, ahead, early, comparison, isOnlyWritten, driftedAt },
+    artifact,
+    isWaiting,
+    ahead,
+    early,
+    comparison,
+    isOnlyWritten,
+    driftedAt,
     readMode: { kind: 'library', hasIdentity: true },
     turn: { state: 'waiting', revision: 7, alone: [8] },
     processes: 2,

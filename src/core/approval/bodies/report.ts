@@ -18,7 +18,8 @@ import {
   type Check,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
-import type { Label, PlainReport, ReportBody, UnitProblem, UnitReport } from '../types.js'
+import type { PlainReport, ReportBody, UnitReport } from '../report-types.js'
+import type { Label, UnitProblem } from '../types.js'
 import { place } from './read-mode.js'
 import { detailFields } from './report-details.js'
 

@@ -16,7 +16,8 @@ import {
   type Check,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
-import type { ReadTokenBody, ReportBody, SamplesBody } from '../types.js'
+import type { ReportBody } from '../report-types.js'
+import type { ReadTokenBody, SamplesBody } from '../types.js'
 import { reportBody } from './report.js'
 
 /**
