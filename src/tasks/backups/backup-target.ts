@@ -3,11 +3,13 @@
  * each node is asked for its checkpoint once it has applied its whole log. The largest checkpoint in a majority's
  * answers covers everything that was certified when the backup began.
  */
+import { predates } from '../../core/approval/index.js'
 import { checkCheckpoint, type TrustPolicy } from '../../core/audit/index.js'
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
 import { ignoring } from '../../base/failures.js'
 import type { ClusterDirectory, ConnectOptions, CountersignClient } from '../../client/api/index.js'
+import { levelTooLow } from '../../domain/wording/documents/index.js'
 import { checkpointIn, trustedLogAt, type TrustedLog } from '../verify-log/index.js'
 
 export interface NodeAccess {
@@ -125,8 +127,12 @@ async function connectTo(
   const client = await dialNode(access, address, (nodeId) => names.add(nodeId))
   let end = Infinity
   const ask = async (): Promise<NodeAnswer | null> => {
+    const { lastIndex, featureLevel, ready } = await client.status(address, { signal })
+    // A node that is catching up may not have reached the raise yet.
+    if (ready && predates(featureLevel, 'auditLog'))
+      throw CountersignError.fromRefusal(levelTooLow(featureLevel))
     // The node need not apply entries that were appended later, or that were truncated since.
-    end = Math.min(end, (await client.status(address, { signal })).lastIndex)
+    end = Math.min(end, lastIndex)
     const served = await client.checkpoint(address, { signal }).catch(ignoring('NOT_CERTIFIED'))
     const log = given ?? (await trustedLogAt(client, access.cluster, signal))
     const [nodeId = null, ...others] = names
