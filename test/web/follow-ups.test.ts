@@ -265,3 +265,13 @@ await t.test('a redaction reaches the tabs that are open', async (t) => {
     t.notMatch(await tab.content(), 'kw7value', tab.url())
   }
 })
+
+await t.test('a level that would hide nothing takes no redaction', async (t) => {
+  const older = await ProcessCluster.open({ nodes: 1, featureLevel: 17 })
+  t.teardown(() => older.close())
+  const mistake = await older.carry('A pasted note', { '/prod/a/note': 'pasted' })
+  const url = `http://${older.cluster.file.nodes[0]!.status}/#/redact?change=${mistake}`
+  const { page: tab } = await visit(t, url)
+  await tab.getByText('feature level 17 is too low').waitFor()
+  t.equal(await button(tab, 'Preview').count(), 0)
+})

@@ -1,7 +1,7 @@
 /** Proposes a redaction, after the changes that write again what readers still need of it. */
 import { useState } from 'preact/hooks'
-import type { Hex16 } from '../../core/approval/index.js'
-import type { Refusal } from '../../base/errors.js'
+import { predates, type Hex16 } from '../../core/approval/index.js'
+import { CountersignError, type Refusal } from '../../base/errors.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import {
   checkRedactable,
@@ -15,6 +15,7 @@ import {
   type ChangeRequest,
 } from '../../client/changes/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
+import { levelTooLow } from '../../domain/wording/documents/index.js'
 import { escapeLine } from '../../domain/wording/review/index.js'
 import type { StatusView } from '../../server/api/admin/index.js'
 import {
@@ -54,7 +55,10 @@ type Warnings = Awaited<ReturnType<typeof readWarnings>>
 
 async function readWarnings({ change, opened }: OpenedChange) {
   checkRedactable(change)
-  const { maintenance } = await readRoute<StatusView>('/status')
+  const { maintenance, cluster } = await readRoute<StatusView>('/status')
+  // A lower level would accept the document, and hide nothing.
+  if (predates(cluster.featureLevel, 'redactions'))
+    throw CountersignError.fromRefusal(levelTooLow(cluster.featureLevel))
   return {
     copies: await findCopies(nodeClient, change, opened.body.clusterId),
     backups: await findStoppedBackups(nodeClient, maintenance?.backups ?? []),
