@@ -21,13 +21,13 @@ import {
 } from '../../client/changes/index.js'
 import { Versions, type Version } from '../../tasks/pipeline-gate/index.js'
 import {
-  requireLevel,
   readCurrent,
   requestOf,
   titleOf,
   valueOf,
   type ProposedOp,
 } from '../../client/api/index.js'
+import { requireLevel } from '../../client/api/internal.js'
 import { replacementOf } from '../../domain/wording/review/index.js'
 import { canonicalText, shortCode, type Json } from '../../core/signing/index.js'
 import { commitLinesOfTags } from '../deployments/commit-list.js'

@@ -6,7 +6,7 @@ import { readLackedDefaults } from '../cluster/lacked-defaults.js'
 import type { Session } from '../session.js'
 import { privacyOp, proposeRestricting } from './propose-private.js'
 import type { Awaited } from './wait.js'
-import { requireLevel } from '../../client/api/index.js'
+import { requireLevel } from '../../client/api/internal.js'
 import { features } from '../../core/approval/index.js'
 
 export async function proposeSafeDefaults(

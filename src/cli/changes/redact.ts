@@ -23,7 +23,7 @@ import { gather, ticketOption, type TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { proposeAfterRewrites } from './propose-several.js'
 import { thenWait, waitOption, type WaitOptions } from './wait.js'
-import { requireLevel } from '../../client/api/index.js'
+import { requireLevel } from '../../client/api/internal.js'
 
 const pathsShownMax = 10
 

@@ -4,7 +4,8 @@ import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, usage } from '../../base/failures.js'
 import { readService } from '../../client/changes/index.js'
-import { requireLevel, type CountersignClient } from '../../client/api/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
+import { requireLevel } from '../../client/api/internal.js'
 import {
   addsOnlyTrialKey,
   invitationLimits,

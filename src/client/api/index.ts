@@ -22,7 +22,7 @@ export {
   type OpenedRevision,
   type OpenedRisk,
 } from '../../domain/wording/review/index.js'
-export { kindOfPaths, readCurrent, readLevel, requireLevel, valueOf } from './current-entries.js'
+export { kindOfPaths, readCurrent, readLevel, valueOf } from './current-entries.js'
 export {
   composeAck,
   composeAction,

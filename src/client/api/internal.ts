@@ -1,6 +1,6 @@
 /** What our own tools use of the client. A name in index.ts would be an export of the package for good. */
 export type { ClusterReads, ListedChange } from './cluster-reads.js'
-export { entriesAt } from './current-entries.js'
+export { entriesAt, requireLevel } from './current-entries.js'
 export { manyEntriesAt } from './many-entries.js'
 export {
   readAhead,

@@ -17,11 +17,11 @@ import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { gateRequestIn, replacedComment } from '../../base/stored-marks.js'
 import {
-  requireLevel,
   openRevision,
   type ClusterDirectory,
   type CountersignClient,
 } from '../../client/api/index.js'
+import { requireLevel } from '../../client/api/internal.js'
 import {
   escapeLine,
   isClosedAsTwin,

@@ -18,7 +18,8 @@ import {
 } from '../../core/approval/index.js'
 import { badInput, failure, ignoring } from '../../base/failures.js'
 import type { AuthorAccess } from '../../client/changes/index.js'
-import { requireLevel, type CountersignClient } from '../../client/api/index.js'
+import type { CountersignClient } from '../../client/api/index.js'
+import { requireLevel } from '../../client/api/internal.js'
 import type { EntryView, ServiceCell } from '../../domain/queries/index.js'
 import { decodeEntries, governedAfter, valuesOf } from '../../client/changes/governed-documents.js'
 

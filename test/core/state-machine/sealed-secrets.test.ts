@@ -14,13 +14,13 @@ await t.test('a genesis has the fields only from level 13 on', (t) => {
   t.end()
 })
 
-await t.test('an older cluster says which level a proposed policy needs', (t) => {
+await t.test('an older cluster says that its level is too low for a proposed policy', (t) => {
   const harness = new AuditHarness({}, 12)
   for (const each of fields) {
     const more = json(policy(rule('more', ['/more/**'], each)))
     const command = harness.proposeCommand({ by: 'alice', set: { '/sys/policies/more': more } })
     t.match(harness.machine.reads.preview(command).result, {
-      refusal: { message: /`notSecret` need feature level 13. This cluster is at level 12/ },
+      refusal: { message: /level 12 is too low/ },
     })
   }
   t.end()

@@ -87,26 +87,26 @@ await t.test('a rule has at most eight prefixes and channels', async (t) => {
   }
 })
 
-await t.test('level 13 refuses the fields, and says which level they need', async (t) => {
+await t.test('level 13 refuses the fields, and says that it is too low', async (t) => {
   const harness = harnessWith({}, 13)
   t.equal(proposed(harness, ticket), 'FEATURE_LEVEL')
   for (const prod of [{ ticket: 'required' }, { notify: ['shop'] }] as const) {
     t.throws(() => new AuditHarness({ prod }, 13), /`notify` need feature level 14/)
     const command = harness.proposeCommand({ by: 'alice', set: shopRules(prod) })
     t.match(harness.machine.reads.preview(command).result, {
-      refusal: { message: /`notify` need feature level 14. This cluster is at level 13/ },
+      refusal: { message: /level 13 is too low/ },
     })
     t.equal(outcome(harness.apply(command)), 'BODY_INVALID')
   }
 })
 
-await t.test('level 13 says which level a zone needs', async (t) => {
+await t.test('level 13 says that it is too low for a zone', async (t) => {
   const harness = harnessWith({}, 13)
   const [from, to] = ['sun>=03-25T01:00Z', 'sun>=10-25T01:00Z']
   const zone = { name: 'Europe/Lisbon', winter: '+00:00', summer: '+01:00', from, to }
   const set = shopRules({ windows: [{ days: ['mon'], from: '9h', to: '16h', zone }] })
   t.match(harness.machine.reads.preview(harness.proposeCommand({ by: 'alice', set })).result, {
-    refusal: { message: /^Windows with daylight saving time need feature level 14\./ },
+    refusal: { message: /level 13 is too low/ },
   })
 })
 

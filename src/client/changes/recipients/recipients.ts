@@ -9,12 +9,8 @@ import {
   verifiedDocuments,
   verifyRecipients,
 } from '../../api/in-browser.js'
-import {
-  requireLevel,
-  recipientsOf,
-  type CountersignClient,
-  type SealTarget,
-} from '../../api/index.js'
+import { recipientsOf, type CountersignClient, type SealTarget } from '../../api/index.js'
+import { requireLevel } from '../../api/internal.js'
 import { escapeLine } from '../../../domain/wording/review/index.js'
 import type { Warn } from '../author-access.js'
 import { readByMajority } from '../majority-read.js'

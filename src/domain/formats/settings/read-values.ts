@@ -19,7 +19,7 @@ export interface Reading {
   readonly stdin?: AsyncIterable<Uint8Array>
   /** Gets a line for each setting that other programs would read differently. */
   readonly warn?: (line: string) => void
-  /** An empty section of INI becomes an empty mapping. Otherwise it is left out. */
+  /** An empty section of INI becomes an empty mapping. Otherwise it is left out, with a warning. */
   readonly keepsEmptySections?: boolean
 }
 
@@ -187,6 +187,8 @@ function namesOf(
     setMember(branch, name, isAlone ? null : isQuoted ? text : plainWord(text), spelling)
   }
   for (const { line, why } of warnings) warn?.(line, why)
+  for (const { section, line } of keepsEmptySections ? [] : emptySections)
+    warn?.(line, `[${section}] is empty, so it is not stored`)
   return names
 }
 

@@ -84,7 +84,7 @@ await t.test('dropping a check or admitting a further service waits for the dela
   t.end()
 })
 
-await t.test('below level 12 checks are refused, with the level that they need', (t) => {
+await t.test('below level 12 checks are refused, with the advice to raise the level', (t) => {
   t.throws(() => new AuditHarness(withChecks(), 11), /need feature level 12/)
   const keys = ['alice', 'bob', 'carol', 'dave'].map((id) => keyOf(id))
   const detector = keyOf('runner', { uses: ['detect'] })
@@ -95,7 +95,7 @@ await t.test('below level 12 checks are refused, with the level that they need',
     const { result, command } = harness.propose({ by: 'alice', set })
     const told =
       result?.kind === 'refused' && harness.machine.reads.explained(command, result.refusal)
-    t.match(told, { code: 'BODY_INVALID', message: /need feature level 12/ })
+    t.match(told, { code: 'FEATURE_LEVEL', message: /level 11 is too low/ })
   }
   const { changeId } = harness.propose({ by: 'alice' })
   t.equal(outcome(check(harness, changeId, 'pass')), 'FEATURE_LEVEL')

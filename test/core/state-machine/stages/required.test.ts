@@ -163,7 +163,7 @@ await t.test('an older cluster says which level the new fields need', async (t) 
     const more = json(policy(rule('more', ['/more/**'], each)))
     const command = harness.proposeCommand({ by: 'alice', set: { '/sys/policies/more': more } })
     t.match(harness.machine.reads.preview(command).result, {
-      refusal: { message: /need feature level 13. This cluster is at level 12/ },
+      refusal: { message: /level 12 is too low/ },
     })
   }
 })
