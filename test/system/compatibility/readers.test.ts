@@ -138,7 +138,7 @@ for (const how of level > releasedLevel ? ['raised to'] : ['founded at']) {
     await stage.until(
       'the turns to end',
       () => own(`preview ${switchOff}`),
-      (said) => said.includes('restarts or reloads') && !said.includes('are not over'),
+      (said) => said.includes('because a round took') && !said.includes('are not over'),
     )
     const sheet = await own(`propose ${switchOff} --yes`)
     t.match(
