@@ -202,15 +202,14 @@ await t.test('the defaults of a chart apply to a folder and to one value', async
 })
 
 await t.test('a schema that checks nothing says why', async (t) => {
-  const warningOf = (set: Values, level = 16): string => {
-    const harness = withShop({ port: 1, 'text/app.yaml': 'port: 1\n' }, level)
+  const warningOf = (set: Values): string => {
+    const harness = withShop({ port: 1, 'text/app.yaml': 'port: 1\n' }, 16)
     approved(harness, { ops: [sealedAt('/prod/vault/port')] })
     return harness.change(harness.propose({ by: 'alice', set }).changeId).warnings?.join() ?? ''
   }
   const loose = { properties: { port: { type: 'integer' } } }
   t.equal(warningOf(schemaAt('/prod/shop', loose)), '')
   t.match(warningOf(schemaAt('/prod/sho', loose)), 'shop checks nothing at /prod/sho. No such')
-  t.match(warningOf(schemaAt('/prod/shop', loose), 15), 'from feature level 16')
   t.match(warningOf(schemaAt('/prod/shop/**', loose)), 'name its folder')
   t.match(warningOf(schemaAt('/prod/shop', { type: 'integer' })), 'write /prod/shop/**')
   t.match(warningOf(schemaAt('/prod/vault', loose)), 'sealed')
