@@ -95,7 +95,7 @@ class Cluster(unittest.TestCase):
 
         with mock.patch.dict(os.environ, COUNTERSIGN_ARTIFACT='x' * 5000 + '\x1b\U0001f600:1.4\n'):
             reporter = unit.reporter('/prod/reported/', every=10)
-        self.assertEqual([label['value'] for label in reporter._body(False)['units'][0]['labels'][2:]], ['x' * 128, 'x' * 122 + '??:1.4'])
+        self.assertEqual(reporter._body(False)['units'][0]['artifact'], 'x' * 250 + '??:1.4')
         with self.assertLogs('countersign', 'WARNING'):
             reporter.refused(empty.revision, 'a is not set')
         self.assertNotIn('problem', reporter._body(False)['units'][0])
