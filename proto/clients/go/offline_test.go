@@ -278,14 +278,9 @@ func TestOfflineReportsFollowTheServersTimeButNeverIntoTheFuture(t *testing.T) {
 	}
 }
 
-func TestAnArtifactIsLeftOutUnlessItFitsTheReport(t *testing.T) {
+func TestAnArtifactIsPrintableAndKeepsItsEnd(t *testing.T) {
 	t.Setenv("COUNTERSIGN_ARTIFACT", "shop:1.4")
-	added := func(count, readLength int) int {
-		reader := &pb.Reader{Unit: "u"}
-		for len(reader.Labels) < count {
-			reader.Labels = append(reader.Labels, &pb.Label{Name: "a", Value: "b"})
-		}
-		return len(labelsWithArtifact(reader, ReportConfig{Reads: []string{strings.Repeat("x", readLength)}})) - count
-	}
-	equal(t, "added labels", []int{added(30, 1), added(31, 1), added(0, 4012), added(0, 4013)}, []int{1, 0, 1, 0})
+	equal(t, "the default", artifactOf(ReportConfig{}), "shop:1.4")
+	long := ReportConfig{Artifact: strings.Repeat("x", 5000) + "\x1b:1.4\n"}
+	equal(t, "a long one", artifactOf(long), strings.Repeat("x", 251)+"?:1.4")
 }
