@@ -173,7 +173,7 @@ await t.test('a temporary use is extended and ended, and never reads as a rollba
     [`/changes/${second}`, /It was ended early by carol/],
     [`/changes/${third.changeId}`, /^It ended/],
     [`/value?path=${level}`, /Its time was over/],
-    [`/?at=${harness.now}`, /^\s*Ended$/],
+    [`/timeline?at=${harness.now}`, /^\s*Ended$/],
   ] as const
   for (const [at, [view, text]] of views.entries()) {
     await go(page, view)

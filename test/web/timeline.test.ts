@@ -100,7 +100,7 @@ await t.test('from a spike, one click to what changed and one to roll it back', 
 })
 
 await t.test('the keyboard does the same, and the range is kept in the address', async (t) => {
-  const { page, complaints } = await night(t, '/?range=nonsense&from=9&to=1')
+  const { page, complaints } = await night(t, '/timeline?range=nonsense&from=9&to=1')
   // The view has to be taller than the window, or it could not lose its place.
   await resize(page, 1200, 400)
   const focused = () => page.evaluate<string>('document.activeElement.innerText')
@@ -162,7 +162,7 @@ await t.test('a freeze shows on the overview and on the values that it covers', 
 })
 
 await t.test('close events are counted in one mark, and a click takes them apart', async (t) => {
-  const { page, complaints } = await night(t, '/?range=24h')
+  const { page, complaints } = await night(t, '/timeline?range=24h')
   const marks = page.locator('[data-row="Changes"] :is(.timeline-mark, .timeline-group)')
   const groups = page.locator('[data-row="Changes"] .timeline-group')
   await groups.first().waitFor()
