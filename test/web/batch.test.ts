@@ -88,6 +88,20 @@ await t.test('linked changes that need attention say so, and can be approved', a
   t.same(approvedByCarol(harness, ids), [true, true])
 })
 
+await t.test('the button to sign never appears before a warning', async (t) => {
+  const harness = shop()
+  harness.reject('erin', harness.propose(deployment('prod/shop', 'b')).changeId)
+  const [staging] = linked(harness)
+  const { page } = await onPhone(t, harness, '/changes')
+  const firstWithButton = await page.evaluate<string>(`new Promise((resolve) => {
+    new MutationObserver(() => {
+      if (document.querySelector('.batch-sign')) resolve(document.body.innerText)
+    }).observe(document.body, { childList: true, subtree: true })
+    location.hash = '/review?change=${staging}'
+  })`)
+  t.match(firstWithButton, /was rejected by erin[^]*Sign: approve 1 of 1/)
+})
+
 await t.test('a warning that arrives beside a known one stops the signature', async (t) => {
   const harness = shop()
   harness.reject('erin', harness.propose(deployment('staging/shop', 'b')).changeId)

@@ -1,20 +1,21 @@
 /** Reads all that a person sees of the changes that wait for them. It is read once, so nothing joins the list unseen. */
 import { pushAll } from '../../base/lists.js'
-import { earlierObjections } from '../../client/api/in-browser.js'
 import { escapeLine, groupLinked, planBatch } from '../../domain/wording/review/index.js'
 import type { WaitingAnswer, WaitingRow } from '../../server/api/admin/index.js'
+import { readWarnings, type Warnings } from '../changes/objections.js'
 import { verifiedDiffs } from '../changes/old-values.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { readVersions, type Versions } from '../changes/previous-versions.js'
-import { readSourceUnits } from '../changes/source-failure.js'
 import { waitingShownMax } from '../find/waiting.js'
 import { fetchJson } from '../http.js'
 import type { Signer } from '../keys/signer.js'
 import { routeWith } from '../routes.js'
-import { nodeClient } from '../node-client.js'
 import { settle, valueIn } from '../settled.js'
 
-export interface BatchChange extends OpenedChange {
+/** It has its warnings, since one that came later would move the button, and could be signed unseen. */
+type WarnedChange = OpenedChange & Warnings
+
+export interface BatchChange extends WarnedChange {
   readonly versions: Versions
 }
 
@@ -41,19 +42,19 @@ export async function loadBatch(signer: Signer, only?: string): Promise<LoadedBa
   const { person } = signer
   const route = routeWith('/waiting', { person, limit: waitingShownMax })
   const { own, others } = valueIn(await fetchJson<WaitingAnswer>(route, { cache: 'no-store' }))
-  const found: OpenedChange[] = []
+  const found: WarnedChange[] = []
   const leftOut: LeftOut[] = []
   const asked = own.changes.filter(({ needs }) => needs === 'approval')
   const claimed = groupLinked(asked)
   for (const changes of claimed) {
-    const read = await settle(() => Promise.all(changes.map((row) => withObjections(row, signer))))
+    const read = await settle(() => Promise.all(changes.map((row) => withWarnings(row, signer))))
     if (read.kind === 'failed') leftOut.push({ changes, why: escapeLine(read.failure.message) })
     else pushAll(found, read.value)
   }
   // A change that the person has approved already may be the newer version of one that still waits for them.
   for (const row of others.changes) {
     const mayBeNewer = asked.some(({ author }) => author === row.author)
-    if (mayBeNewer && row.approvedBy.includes(person)) found.push(await withObjections(row, signer))
+    if (mayBeNewer && row.approvedBy.includes(person)) found.push(await withWarnings(row, signer))
   }
   const plan = planBatch(found, person, only)
   const entries: Entry[] = []
@@ -71,19 +72,15 @@ export async function loadBatch(signer: Signer, only?: string): Promise<LoadedBa
   return { entries, leftOut: leftOut.filter(({ changes }) => changes.some(isWanted)), hasMore }
 }
 
-async function withObjections(
+async function withWarnings(
   { changeId }: WaitingRow,
   { person, clusterId }: Signer,
-): Promise<OpenedChange & Readonly<Record<'objections' | 'sourceUnits', readonly unknown[]>>> {
+): Promise<WarnedChange> {
   const found = valueIn(await readOpened({ changeId, clusterId }, person))
-  return {
-    ...found,
-    sourceUnits: await readSourceUnits(found.change),
-    objections: await earlierObjections(nodeClient, found.change, found.opened.body),
-  }
+  return { ...found, ...(await readWarnings(found)) }
 }
 
-async function completed(given: OpenedChange): Promise<BatchChange> {
+async function completed(given: WarnedChange): Promise<BatchChange> {
   const [diffs, versions] = await Promise.all([
     verifiedDiffs(given),
     settle(() => readVersions(given)),

@@ -14,18 +14,42 @@ import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
 import { nodeClient } from '../node-client.js'
-import { useSettled } from '../settled.js'
+import { settle, useSettled } from '../settled.js'
 import type { OpenedChange } from './open-answer.js'
-import { SourceFailure } from './source-failure.js'
+import { readSourceUnits, SourceFailure } from './source-failure.js'
+
+/** The warnings that take further requests to the node. */
+export interface Warnings {
+  readonly sourceUnits: Awaited<ReturnType<typeof readSourceUnits>>
+  readonly leftOut: readonly string[]
+  readonly otherVersions: readonly string[]
+  readonly objections: Awaited<ReturnType<typeof earlierObjections>>
+}
+
+export async function readWarnings(shown: OpenedChange): Promise<Warnings> {
+  const { change, opened } = shown
+  const [sourceUnits, leftOut, otherVersions, objections] = await Promise.all([
+    readSourceUnits(change),
+    readLeftOut(shown),
+    readOtherVersions(shown),
+    earlierObjections(nodeClient, change, opened.body),
+  ])
+  return { sourceUnits, leftOut, otherVersions, objections }
+}
+
+interface Props {
+  /** Warnings that were read with the change are shown at once, until newer ones arrive. */
+  readonly shown: OpenedChange & Partial<Warnings>
+}
 
 /** What speaks against signing, apart from the content. */
-export function Objections({ shown }: { readonly shown: OpenedChange }) {
+export function Objections({ shown }: Props) {
   return (
     <>
       {isOpen(shown.change) && shown.change.sources !== undefined && (
-        <SourceFailure change={shown.change} />
+        <SourceFailure change={shown.change} known={shown.sourceUnits} />
       )}
-      <LeftOut change={shown.change} opened={shown.opened} />
+      <LeftOut shown={shown} />
       <OtherVersions shown={shown} />
       <NodeWarnings change={shown.change} />
       <AwaitedReport shown={shown} />
@@ -59,38 +83,45 @@ function AwaitedReport({ shown: { change, opened } }: { readonly shown: OpenedCh
   )
 }
 
-export function LeftOut({ change, opened }: Pick<OpenedChange, 'change' | 'opened'>) {
+async function readLeftOut({ change, opened }: OpenedChange): Promise<readonly string[]> {
+  const answer = await settle(() => warnOfLeftOut(nodeClient, change, opened.rationale))
+  return answer.kind === 'ready'
+    ? answer.value
+    : [`What this promotion leaves out could not be read: ${answer.failure.message}`]
+}
+
+function LeftOut({ shown }: Props) {
+  const { change, opened, leftOut = [] } = shown
   const answer = useSettled(
-    () => warnOfLeftOut(nodeClient, change, opened.rationale),
+    () => readLeftOut(shown),
     [opened.contentDigest, change.state, useSigner()?.keyId].join(),
   )
-  if (answer.kind === 'waiting') return null
-  const texts =
-    answer.kind === 'ready'
-      ? answer.value
-      : [`What this promotion leaves out could not be read: ${answer.failure.message}`]
-  return texts.map((text) => (
+  return (answer.kind === 'ready' ? answer.value : leftOut).map((text) => (
     <Notice key={text} tone="warn">
       <Advice of={escapeLine(text)} />
     </Notice>
   ))
 }
 
-function OtherVersions({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
+function readOtherVersions({ change, opened }: OpenedChange): Promise<readonly string[]> {
+  return warnOfOtherVersions(nodeClient, change, opened).catch(() => [])
+}
+
+function OtherVersions({ shown }: Props) {
+  const { change, opened, otherVersions = [] } = shown
   const open = useLive(({ nodeState }) => nodeState?.status.changes.byState['OPEN'])
   const answer = useSettled(
-    () => warnOfOtherVersions(nodeClient, change, opened),
+    () => readOtherVersions(shown),
     [opened.contentDigest, change.state, open, useSigner()?.keyId].join(),
   )
-  if (answer.kind !== 'ready') return null
-  return answer.value.map((text) => (
+  return (answer.kind === 'ready' ? answer.value : otherVersions).map((text) => (
     <Notice key={text} tone="warn">
       {escapeLine(text)}
     </Notice>
   ))
 }
 
-function EarlierObjections({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
+function EarlierObjections({ shown: { change, opened, objections = [] } }: Props) {
   const rejected = useLive(({ nodeState }) => nodeState?.status.changes.byState['REJECTED'])
   const answer = useSettled(
     () => earlierObjections(nodeClient, change, opened.body),
@@ -103,12 +134,13 @@ function EarlierObjections({ shown: { change, opened } }: { readonly shown: Open
       </Notice>
     )
   }
-  if (answer.kind === 'waiting' || answer.value.length === 0) return null
+  const found = answer.kind === 'ready' ? answer.value : objections
+  if (found.length === 0) return null
   return (
     <Notice tone="warn">
       <strong>This deployment was rejected or revoked before.</strong>
       <ul aria-label="Earlier objections">
-        {answer.value.map(({ changeId, text }) => (
+        {found.map(({ changeId, text }) => (
           <li key={text}>
             <a href={linkTo(['changes', changeId])}>
               <UserText of={text} />

@@ -21,12 +21,18 @@ export async function readSourceUnits({ sources = [] }: ChangeView): Promise<rea
   return found
 }
 
-export function SourceFailure({ change }: { readonly change: ChangeView }) {
+interface Props {
+  readonly change: ChangeView
+  /** Counts until the first answer. */
+  readonly known: readonly Adoption[] | undefined
+}
+
+export function SourceFailure({ change, known = [] }: Props) {
   const version = [change.contentDigest, useBeat(refreshMs)].join()
   const answer = useRefreshed(() => readSourceUnits(change), version)
   const failure = findSourceFailure({
     change,
-    sourceUnits: answer.kind === 'ready' ? answer.value : [],
+    sourceUnits: answer.kind === 'ready' ? answer.value : known,
   })
   if (failure === undefined) return null
   return (
