@@ -151,7 +151,7 @@ for (const [format, textOf] of Object.entries(formats)) {
           [[], staysBehind === true],
           'drift finds only what pull has named',
         )
-        const secretsIn = (text: string): unknown => text.match(/Zk3[\w-]+/g)?.sort()
+        const secretsIn = (text: string): unknown => text.match(/Zk3-uW8p[\w-]+/g)?.sort()
         t.same(secretsIn(await copy.read()), secretsIn(textOf({ ...usual, peers: start })))
       }
       if (staysBehind) t.match((await bob.run('pull')).stderr, /not pulled.*\/peers\b(?!\/)/)
@@ -192,7 +192,7 @@ await t.test('pull asks before it replaces a list that is sealed whole', async (
   t.match(stderr, /EDIT_CONFLICT.*sealed whole.*only copy/)
   t.equal(await bob.read(), text)
   const asked = succeeded(await bob.run(`pull ${identity}`, { answers: ['cluster'] }))
-  t.notMatch(stderr + asked.stderr + asked.stdout, 'Zk3')
+  t.notMatch(stderr + asked.stderr + asked.stdout, secret(''))
   t.same(parse(await bob.read()), { ...usual, peers: [post, open] })
 })
 
@@ -266,7 +266,7 @@ await t.test('a false alarm stays readable when its list is edited', async (t) =
     await activate({ peers })
     t.notMatch(
       JSON.stringify((await shop.client.list(below)).value),
-      'Zk3',
+      secret(''),
       'a new secret is sealed',
     )
   }

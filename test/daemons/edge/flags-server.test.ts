@@ -1,6 +1,7 @@
 // @integration
 /** What browsers and phones get from an edge, and what they never get. */
 import t, { type Test } from 'tap'
+import { timeSlices } from '../../../src/base/time-slices.js'
 import type { Json } from '../../../src/core/signing/index.js'
 import type { WrittenPath } from '../../../src/core/state-machine/index.js'
 import { createFlagsServer } from '../../../src/daemons/edge/flags-server.js'
@@ -144,6 +145,8 @@ await t.test('a stream hears of public flags, and of nothing else', async (t) =>
   edge.write({ 'flags/b': 2, POOL: 1 })
   edge.write({ 'flags/a': 2 })
   edge.write({ 'public-flags/a': undefined })
+  // An event waits if the time slice is spent. Waiters go in order, so after this one none is left.
+  await timeSlices.next()
   await edge.close()
   let count = 0
   for await (const { data } of eventsOf(response))

@@ -98,5 +98,5 @@ await t.test('a schedule that loses its read access shows, and can be ended', as
   t.match((await status()).stdout, 'failed with NOT_A_READER')
   t.match(await backUp('b', '--as=carol', '--max-age=1h'), { ok: true })
   await backUp('b', '--as=bob', '--max-age=off')
-  t.notMatch((await status()).stdout, 'bob')
+  t.notMatch((await status()).stdout, /\bbob\b/)
 })

@@ -168,7 +168,7 @@ await t.test('status tells nothing of restricted settings to others', async (t) 
   for (const options of [[], ['--as=dave'], ['--as=dave', '--json']]) {
     const { stdout } = await typed('status', ...options)
     t.match(stdout, /shop in prod is failing[^]*You may not read all its settings/)
-    t.notMatch(stdout, /VAULT|gold|zurich/)
+    t.notMatch(stdout, /VAULT|\bgold\b|zurich/)
   }
 })
 

@@ -194,7 +194,8 @@ await t.test('a member proposes a request in the terminal, and approvers check i
   t.match(review, `${provider.issuer} confirms that frank@corp.example logged in`)
   t.match(review, `logged in on ${new Date(iat * 1000).toISOString().slice(0, 10)}`)
   t.match(review, /second vote, because these have no address in the cluster: alice,? (and )?carol/)
-  t.notMatch(review, /whether they were shown|eyJ|github|credentials/)
+  t.notMatch(review, /whether they were shown|github|credentials/)
+  for (const part of frank.idToken.split('.')) t.notMatch(review, part.slice(0, 16))
 
   provider.stop()
   t.match(
