@@ -288,8 +288,7 @@ const rulesForAll = [
   {
     name: 'cluster-folders',
     comment: 'cluster/ drives real nodes as an operator does: by the client and by processes.',
-    // This one stands in for the `init` of earlier releases, so it writes a genesis and a data directory itself.
-    from: { path: '^cluster/', pathNot: '^cluster/testing/harness/older-cluster\\.ts$' },
+    from: { path: '^cluster/' },
     to: {
       path: '^(src|test)/',
       // signing, audit: the demos forge approvals and logs, which the client must not offer.

@@ -8,7 +8,7 @@ import { runProgram } from '../../cluster/testing/harness/program.js'
 import { connect, type CountersignClient } from '../../src/client/api/index.js'
 import { toBase64, type Signer } from '../../src/core/signing/index.js'
 import { generateSigner } from '../../src/core/signing/key-file.js'
-import { lowerLevel } from '../../cluster/testing/harness/older-cluster.js'
+import { lowerLevel } from '../support/older-cluster.js'
 
 /** Seven processes that start at once on two cores are slow to get ready. */
 const readyWithinMs = 120_000

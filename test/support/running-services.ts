@@ -6,11 +6,16 @@ import type { ProcessCluster } from '../../cluster/testing/harness/process-clust
 import { runProgram } from '../../cluster/testing/harness/program.js'
 import { run } from '../../cluster/testing/outages/shop-cluster.js'
 import { People } from '../../cluster/testing/harness/people.js'
-import { readsOfDefaultPrefixes } from '../../src/core/approval/index.js'
+import {
+  featureLevelMax,
+  featureLevelPath,
+  readsOfDefaultPrefixes,
+} from '../../src/core/approval/index.js'
 import { membersOf } from '../../src/base/unknown-json.js'
 import { openConfig, type ConfigOptions } from '../../src/client/library/index.js'
 import type { ServiceHealth } from '../../src/domain/queries/index.js'
 import { sha256OfText } from '../../src/core/signing/index.js'
+import { lowerLevel } from './older-cluster.js'
 
 export const password = 'kT9vq2LmX4wz8Rb1'
 
@@ -43,8 +48,11 @@ export class RunningServices {
     this.url = `http://${harness.cluster.file.nodes[0]?.status ?? ''}/`
   }
 
+  /** Under the rules that 0.6 wrote, the nodes leave a change in force that a replica refuses. */
   static async open(): Promise<RunningServices> {
-    return new RunningServices(await foundCluster())
+    const harness = await foundCluster((directory) => lowerLevel(directory, 18))
+    await harness.carry('Raise the feature level', { [featureLevelPath]: featureLevelMax })
+    return new RunningServices(harness)
   }
 
   async close(): Promise<void> {

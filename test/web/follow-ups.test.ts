@@ -20,6 +20,7 @@ import {
   rollBack,
   undoRollback,
 } from './changes-steps.js'
+import { lowerLevel } from '../support/older-cluster.js'
 
 const stage = await ProcessCluster.open()
 t.teardown(() => stage.close())
@@ -267,7 +268,10 @@ await t.test('a redaction reaches the tabs that are open', async (t) => {
 })
 
 await t.test('a level that would hide nothing takes no redaction', async (t) => {
-  const older = await ProcessCluster.open({ nodes: 1, featureLevel: 17 })
+  const older = await ProcessCluster.open({
+    nodes: 1,
+    prepare: (directory) => lowerLevel(directory, 17),
+  })
   t.teardown(() => older.close())
   const mistake = await older.carry('A pasted note', { '/prod/a/note': 'pasted' })
   const url = `http://${older.cluster.file.nodes[0]!.status}/#/redact?change=${mistake}`

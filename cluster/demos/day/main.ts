@@ -35,7 +35,7 @@ async function startUnits({ harness: { directory }, units }: Day): Promise<void>
         prefix: `/prod/${service}/`,
         reader: { unit: `${service}-${n}` },
         startWithinMs: 60_000,
-        report: { keyFile: path.join(directory, 'people', 'reporter.key.pem') },
+        report: { keyFile: path.join(directory, 'reporter.key.pem') },
         health: () => undefined,
       }),
     )

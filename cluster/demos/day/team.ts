@@ -1,7 +1,6 @@
 /** Sets up the team of the working day: four operators, a developer, a pipeline and twelve services. */
 import { cp } from 'node:fs/promises'
 import path from 'node:path'
-import { featureLevelMax } from '../../../src/client/api/index.js'
 import type { Json } from '../../../src/core/signing/index.js'
 import { ProcessCluster } from '../../testing/harness/process-cluster.js'
 import { runProgram } from '../../testing/harness/program.js'
@@ -32,7 +31,7 @@ const rules = [
   {
     id: 'stages',
     paths: ['/prod/**'],
-    bake: { for: '15m', overlap: 'allow', reports: { from: ['units'] } },
+    bake: { for: '15m', overlap: 'allow', reports: { from: ['reporters'] } },
     stages: [
       { share: 10, bake: '5m' },
       { share: 100, bake: '15m' },
@@ -40,10 +39,11 @@ const rules = [
   },
 ]
 
-/** Creates a public cluster with the rules of level 18, which leave stages and reports to the team, and raises its level. */
-export async function foundCluster(): Promise<ProcessCluster> {
-  const harness = await ProcessCluster.open({
-    featureLevel: 18,
+/** Creates a public cluster that leaves the stages to the team. `prepare` is called before the nodes first start. */
+export function foundCluster(
+  prepare?: (directory: string) => Promise<void>,
+): Promise<ProcessCluster> {
+  return ProcessCluster.open({
     initOptions: async (folder) => {
       const people: string[] = []
       for (const name of ['alice', 'bob', 'carol', 'dave']) {
@@ -52,22 +52,28 @@ export async function foundCluster(): Promise<ProcessCluster> {
         if (made.code !== 0) throw new Error(made.stderr)
         people.push(`--person=${file}.key-request.json`)
       }
-      const older = ['--public', '--no-stages']
-      return [...people, ...older, '--low-risk=/staging/**', '--pipelines', '--yes']
+      return [
+        ...people,
+        '--public',
+        '--no-stages',
+        '--low-risk=/staging/**',
+        '--pipelines',
+        '--yes',
+      ]
     },
-    prepare: (directory) =>
-      cp(path.join(directory, '..', 'keys'), path.join(directory, 'people'), { recursive: true }),
+    prepare: async (directory) => {
+      await cp(path.join(directory, '..', 'keys'), path.join(directory, 'people'), {
+        recursive: true,
+      })
+      await prepare?.(directory)
+    },
   })
-  await harness.carry('Raise the feature level', { '/sys/cluster/featureLevel': featureLevelMax })
-  return harness
 }
 
 export async function setUpTeam(harness: ProcessCluster): Promise<void> {
   await addPerson(harness, 'erin')
   await addPerson(harness, 'pipeline', '--kind=agent', '--sponsor=alice', '--scope=/deployments/**')
-  await addPerson(harness, 'reporter', '--kind=service')
   await harness.carry('Groups', {
-    '/sys/groups/units': { name: 'units', purpose: 'Report their health', members: ['reporter'] },
     '/sys/groups/developers': {
       name: 'developers',
       purpose: 'Write the services',

@@ -17,7 +17,6 @@ export interface SandboxOptions {
   readonly nodes?: number
   /** The flaws that all its nodes have. */
   readonly flaws?: readonly Flaw[]
-  readonly featureLevel?: number
   /** The person whose key signs the reads, which a private cluster demands. */
   readonly readAs?: string
   /** Called after `init`, before the nodes first start. */
@@ -75,12 +74,11 @@ export class Sandbox {
   }
 
   static async open(options: SandboxOptions = {}): Promise<Sandbox> {
-    const { nodes = 1, flaws = [], featureLevel, readAs, prepare } = options
+    const { nodes = 1, flaws = [], readAs, prepare } = options
     const signers = new Map([...operators, 'agent'].map((id) => [id, generateSigner()]))
     const harness = await ProcessCluster.open({
       nodes,
       readAs,
-      featureLevel,
       environment: environmentWith(flaws),
       initOptions: async (folder) => {
         const file = path.join(folder, 'founding.json')

@@ -18,7 +18,6 @@ import { readKeyFile } from '../../../src/core/signing/key-file.js'
 import { launch, type RunningCluster } from '../../../src/tasks/provisioning/launcher/index.js'
 import { AddressPool } from './address-pool.js'
 import { programPath, runProgram } from './program.js'
-import { lowerLevel } from './older-cluster.js'
 
 /** The output of a command with `--json`. */
 export type Outcome =
@@ -41,8 +40,6 @@ export interface ProcessClusterOptions {
   readonly program?: string
   /** Returns the options for `init` that replace `--example`. It may write files into `folder`. */
   readonly initOptions?: (folder: string) => Promise<readonly string[]>
-  /** Founds the cluster as an earlier release would have. Default: the newest level. */
-  readonly featureLevel?: number | undefined
   /** Environment variables for every node. */
   readonly environment?: Readonly<Record<string, string>>
   /** The person whose key signs the reads of `client`. By default they are anonymous. */
@@ -102,7 +99,6 @@ export class ProcessCluster {
       program,
     })
     if (made.code !== 0) throw new Error(`countersign init failed:\n${made.stderr}${made.stdout}`)
-    if (options.featureLevel !== undefined) await lowerLevel(directory, options.featureLevel)
     await options.prepare?.(directory)
     const reader =
       options.readAs === undefined ? undefined : await signerIn(directory, options.readAs)

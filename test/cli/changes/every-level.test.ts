@@ -2,7 +2,7 @@
 /** Commands know one feature level. At every stored level a team can still read, roll back, repair and raise it. */
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
+import { lowerLevel } from '../../support/older-cluster.js'
 import type { StatusView } from '../../../src/client/api/index.js'
 import { featureLevelMax, featureLevelPath } from '../../../src/core/approval/index.js'
 import { raiseCommand } from '../../../src/domain/wording/documents/index.js'

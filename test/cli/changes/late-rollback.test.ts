@@ -5,7 +5,7 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run } from '../terminal.js'
-import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
+import { lowerLevel } from '../../support/older-cluster.js'
 
 const stages = [
   { share: 10, bake: '1m' },

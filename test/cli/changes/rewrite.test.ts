@@ -6,7 +6,7 @@ import { generateIdentity } from '../../../src/client/api/index.js'
 import { shownByReceipt } from '../../../src/domain/queries/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run } from '../terminal.js'
-import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
+import { lowerLevel } from '../../support/older-cluster.js'
 
 const operators = [{ count: 2, group: 'operators' }]
 const careful = {

@@ -8,7 +8,7 @@ import { deploymentPath } from '../../../src/domain/deployments/index.js'
 import { openRevision, readClusterDirectory } from '../../../src/client/api/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
-import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
+import { lowerLevel } from '../../support/older-cluster.js'
 
 const workingDirectory = t.testdir({ 'app.json': '{"limit": 1}' })
 const target = 'prod/shop'

@@ -8,6 +8,7 @@ import { readClusterDirectory } from '../../../src/client/api/index.js'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { run } from '../terminal.js'
+import { lowerLevel } from '../../support/older-cluster.js'
 
 const founders = ['alice', 'bob', 'carol']
 const people = founders.map((id) => `--person ${id}.key-request.json`).join(' ')
@@ -102,7 +103,6 @@ await t.test('a folder that exists is filled and not replaced, as a volume needs
 await t.test('a cluster as 0.6 made it gets all defaults by the advice of `status`', async (t) => {
   const cluster = await ProcessCluster.open({
     nodes: 1,
-    featureLevel: 18,
     async initOptions(folder) {
       const requests: string[] = []
       for (const id of founders) {
@@ -119,8 +119,12 @@ await t.test('a cluster as 0.6 made it gets all defaults by the advice of `statu
         '--yes',
       ]
     },
-    prepare: (directory) =>
-      cp(path.join(directory, '..', 'keys'), path.join(directory, 'people'), { recursive: true }),
+    async prepare(directory) {
+      await lowerLevel(directory, 18)
+      await cp(path.join(directory, '..', 'keys'), path.join(directory, 'people'), {
+        recursive: true,
+      })
+    },
   })
   t.teardown(() => cluster.close())
   const type = (line: string) =>

@@ -11,7 +11,7 @@ import {
 } from '../../core/signing/ssh/security-key-agent.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run, type TerminalOptions } from '../terminal.js'
-import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
+import { lowerLevel } from '../../support/older-cluster.js'
 
 const people = ['alice', 'bob', 'carol'] as const
 type Name = (typeof people)[number]

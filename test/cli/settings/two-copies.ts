@@ -5,7 +5,7 @@ import { generateIdentity, openSealedJson } from '../../../src/client/api/index.
 import type { Json } from '../../../src/core/signing/index.js'
 import { loneMachine, type LoneMachine } from '../lone-machine.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'
-import { lowerLevel } from '../../../cluster/testing/harness/older-cluster.js'
+import { lowerLevel } from '../../support/older-cluster.js'
 
 export interface Copy {
   readonly home: string

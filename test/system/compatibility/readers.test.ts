@@ -15,6 +15,7 @@ import type * as library from '../../../src/client/library/index.js'
 import { run } from '../clients/client-folder.js'
 import { idIn, said } from './command-line.js'
 import { buildRelease, lastRelease } from './last-release.js'
+import { lowerLevel } from '../../support/older-cluster.js'
 
 const build = await buildRelease(lastRelease)
 const { featureLevelMax: releasedLevel } = (await import(
@@ -87,7 +88,7 @@ for (const how of level > releasedLevel ? ['raised to'] : ['founded at']) {
   await t.test(`${lastRelease} follows a cluster that was ${how} level ${level}`, async (t) => {
     const stage = await ProcessCluster.open({
       nodes: 1,
-      featureLevel: how === 'raised to' ? releasedLevel : level,
+      prepare: (directory) => lowerLevel(directory, how === 'raised to' ? releasedLevel : level),
     })
     t.teardown(() => stage.close())
     const old = (line: string): Promise<string> => said(released, stage.directory, line)

@@ -8,6 +8,7 @@ import { programPath, runProgram } from '../../../cluster/testing/harness/progra
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { featureLevelMax, featureLevelPath } from '../../../src/core/approval/index.js'
 import { repositoryRoot } from '../../support/repository.js'
+import { lowerLevel } from '../../support/older-cluster.js'
 
 /** A copy of this build that knows one level less; returns its program. */
 async function olderBuildIn(folder: string): Promise<string> {
@@ -22,7 +23,10 @@ async function olderBuildIn(folder: string): Promise<string> {
 }
 
 await t.test('after the level was raised, an older build does not start', async (t) => {
-  const stage = await ProcessCluster.open({ nodes: 1, featureLevel: featureLevelMax - 1 })
+  const stage = await ProcessCluster.open({
+    nodes: 1,
+    prepare: (directory) => lowerLevel(directory, featureLevelMax - 1),
+  })
   t.teardown(() => stage.close())
   const answer = await fetch(`http://${stage.cluster.file.nodes[0]?.status ?? ''}/status`)
   const { node } = (await answer.json()) as { readonly node: { readonly commit: string } }

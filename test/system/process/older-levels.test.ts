@@ -7,10 +7,14 @@ import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { featureLevelMax, featureLevelPath } from '../../../src/core/approval/index.js'
 import { launch } from '../../../src/tasks/provisioning/launcher/launch.js'
+import { lowerLevel } from '../../support/older-cluster.js'
 
 for (const featureLevel of [9, 14, 17]) {
   await t.test(`status, rollback, backup and restore at level ${featureLevel}`, async (t) => {
-    const stage = await ProcessCluster.open({ nodes: 1, featureLevel })
+    const stage = await ProcessCluster.open({
+      nodes: 1,
+      prepare: (directory) => lowerLevel(directory, featureLevel),
+    })
     t.teardown(() => stage.close())
     const { directory } = stage
     async function run(...words: readonly string[]) {
@@ -56,7 +60,10 @@ for (const featureLevel of [9, 14, 17]) {
 }
 
 await t.test('a cluster without an audit log is told to raise its level first', async (t) => {
-  const stage = await ProcessCluster.open({ nodes: 1, featureLevel: 2 })
+  const stage = await ProcessCluster.open({
+    nodes: 1,
+    prepare: (directory) => lowerLevel(directory, 2),
+  })
   t.teardown(() => stage.close())
   const backup = path.join(t.testdir(), 'backup')
   t.match(await stage.countersign('backup', backup), { error: { code: 'FEATURE_LEVEL' } })

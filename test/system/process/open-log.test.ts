@@ -3,10 +3,13 @@
 import t from 'tap'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
+import { lowerLevel } from '../../support/older-cluster.js'
 
 await t.test('an older cluster guards its log, unless the operator opens it', async (t) => {
-  const featureLevel = 14
-  const stage = await ProcessCluster.open({ nodes: 1, featureLevel })
+  const stage = await ProcessCluster.open({
+    nodes: 1,
+    prepare: (directory) => lowerLevel(directory, 14),
+  })
   t.teardown(() => stage.close())
   const warnings = async (): Promise<string> =>
     (await runProgram(['status', '--dir', stage.directory])).stderr

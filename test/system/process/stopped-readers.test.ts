@@ -8,12 +8,12 @@ import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { startServer } from '../../../cluster/testing/harness/server-process.js'
 import { connect } from '../../../src/client/api/index.js'
 import { evaluateCluster } from '../../../src/domain/wording/review/index.js'
+import { lowerLevel } from '../../support/older-cluster.js'
 
 await t.test(
   'a stopped reader is never healthy, and only one with a key fails the check',
   async (t) => {
-    const featureLevel = 15
-    const stage = await ProcessCluster.open({ featureLevel })
+    const stage = await ProcessCluster.open({ prepare: (directory) => lowerLevel(directory, 15) })
     t.teardown(() => stage.close())
     const { directory, client, cluster } = stage
     const { nodes, ca } = cluster.file

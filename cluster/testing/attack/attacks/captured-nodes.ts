@@ -1,5 +1,5 @@
 /** Attacks by someone who runs all nodes, possibly with an edited program, or who wrote the genesis file. */
-import { appendFile, cp, rm } from 'node:fs/promises'
+import { cp, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { composeAck, sign } from '../../../../src/client/api/index.js'
 import {
@@ -21,25 +21,11 @@ const loot = { '/prod/payee': 'XX00 1234 MALLORY' }
 export const inventedApprovers: Attack = {
   name: 'invented-approvers',
   what: 'all nodes give bob and carol keys that the attacker holds',
-  showsLimit: true,
   run: async (record, target) => {
-    const flaws = ['takes any signature'] as const
-    const sandbox = await target.newSandbox({ flaws })
+    const sandbox = await target.newSandbox({ flaws: ['takes any signature'] })
     record.action('approves with the invented keys, and hands out the receipt')
     const receipt = await receiptByInventedKeys(sandbox)
     record.noticed(verifier, 'PROOF_INVALID', await sandbox.verify(receipt))
-
-    const older = await target.newSandbox({ flaws, featureLevel: 10 })
-    record.action('does the same in a cluster that was founded at feature level 10')
-    const onTheirWord = await receiptByInventedKeys(older)
-    const isValid = (await older.verify(onTheirWord)) === undefined
-    record.limit(isValid, "by genesis alone, its receipts take keys on the nodes' word")
-
-    record.action('shows that receipt to a verifier whose trust policy has `require lineage`')
-    const { auditor } = older
-    await appendFile(auditor.policy, 'require lineage\n')
-    const refused = await auditor.run('audit', 'verify', onTheirWord, '--policy', auditor.policy)
-    record.noticed(verifier, 'PROOF_UNDECIDED', refused)
   },
 }
 

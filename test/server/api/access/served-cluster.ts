@@ -22,7 +22,7 @@ import { composeNode } from '../../../../src/server/start/compose.js'
 import { readKeyFile } from '../../../../src/core/signing/key-file.js'
 import { run, type Ran } from '../../../cli/terminal.js'
 import { noteWhatIsServed, type Place } from './every-route.js'
-import { lowerLevel } from '../../../../cluster/testing/harness/older-cluster.js'
+import { lowerLevel } from '../../../support/older-cluster.js'
 
 export function serveCluster(workingDirectory: string, ...initOptions: readonly string[]) {
   return serveClusterWith({}, workingDirectory, ...initOptions)

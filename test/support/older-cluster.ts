@@ -9,11 +9,11 @@ import {
   reportersGroup,
   type Genesis,
   type Rule,
-} from '../../../src/core/approval/index.js'
-import { asJson, encodeCanonical } from '../../../src/core/signing/index.js'
-import { exampleKeys } from '../../../src/server/node/config/index.js'
-import { initialiseDataDirectory } from '../../../src/server/storage/index.js'
-import { reporterId } from '../../../src/tasks/provisioning/index.js'
+} from '../../src/core/approval/index.js'
+import { asJson, encodeCanonical } from '../../src/core/signing/index.js'
+import { exampleKeys } from '../../src/server/node/config/index.js'
+import { initialiseDataDirectory } from '../../src/server/storage/index.js'
+import { reporterId } from '../../src/tasks/provisioning/index.js'
 
 /**
  * Rewrites the folder that `init` has just written. No node may have run from it. With `isUnstated`, the genesis says 16
