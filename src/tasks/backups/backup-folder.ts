@@ -32,6 +32,13 @@ export async function latestLog(backup: string): Promise<string> {
   return logFolder(backup, maxOf([0, ...epochs]))
 }
 
+/** The usual advice for damaged tiles is about mirrors, so this one replaces it. */
+export function rethrowAboutBackup(thrown: unknown): never {
+  if (!(thrown instanceof CountersignError && thrown.code === 'TILES_DAMAGED')) throw thrown
+  const next = 'Keep this folder, and back up into a new one. To restore, use another backup.'
+  throw failure(thrown.code, thrown.message, next, thrown.details)
+}
+
 /** Keeps a second run from replacing files that this one still builds or verifies. Throws STORE_LOCKED. */
 export async function lockBackup(backup: string): Promise<{ close(): Promise<void> }> {
   await mkdir(backup, { recursive: true, mode: 0o700 })

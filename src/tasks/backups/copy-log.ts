@@ -7,6 +7,7 @@ import { CountersignError } from '../../base/errors.js'
 import { LogMirror, systemDisk } from '../../server/storage/index.js'
 import { followOnce, LogClient, type LogAccess, type Round } from '../verify-log/index.js'
 import { syncFolder } from '../../base/durable-files.js'
+import { rethrowAboutBackup } from './backup-folder.js'
 import { entriesFromIn, fetchStart } from './backup-start.js'
 import { checkLog } from './ended-cluster.js'
 import type { ClusterDirectory, CountersignClient } from '../../client/api/index.js'
@@ -57,7 +58,7 @@ export async function copyLog(copy: LogCopy): Promise<CopiedLog> {
       return await work
     } catch (thrown) {
       if (!(thrown instanceof CountersignError) || !failuresOfOneSource.includes(thrown.code))
-        throw thrown
+        rethrowAboutBackup(thrown)
       const { entriesFrom } = thrown.details as { readonly entriesFrom?: number }
       if (entriesFrom !== undefined && !removed.has(url)) removed.set(url, entriesFrom)
       failures.push(thrown)

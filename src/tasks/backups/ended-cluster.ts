@@ -25,7 +25,7 @@ import { badInput } from '../../base/failures.js'
 import { enrolledClusterNode, jsonText, certificateAt, type NodeAt } from '../provisioning/index.js'
 import { exists } from '../../base/durable-files.js'
 import { replaceFile } from '../../base/replace-file.js'
-import { latestLog } from './backup-folder.js'
+import { latestLog, rethrowAboutBackup } from './backup-folder.js'
 import { entriesFromIn, verifyStart } from './backup-start.js'
 import { refuseUnnamed, replaySurvivor } from './verify-source.js'
 
@@ -117,7 +117,15 @@ export async function checkBackup(
   backup: string,
   onVerified: (leaves: number, size: bigint) => void,
 ): Promise<BackupCheck> {
-  return checkLog(await latestLog(backup), await readClusterDirectory(backup), onVerified)
+  const folder = await latestLog(backup)
+  const cluster = await readClusterDirectory(backup)
+  if (!(await exists(path.join(folder, 'checkpoint')))) {
+    throw badInput(
+      `${backup} holds no complete backup: ${path.basename(folder)}/checkpoint is missing.`,
+      'Run `countersign backup` with this folder until it succeeds. To restore, use another backup.',
+    )
+  }
+  return checkLog(folder, cluster, onVerified).catch(rethrowAboutBackup)
 }
 
 /** Verifies the folder of one epoch's log, like {@link checkBackup}. */

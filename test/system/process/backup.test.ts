@@ -1,7 +1,7 @@
 // @slow
 /** Backups of a real cluster, taken by processes that are killed in between. */
 import { spawn } from 'node:child_process'
-import { appendFile, readdir } from 'node:fs/promises'
+import { appendFile, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
@@ -48,5 +48,14 @@ await t.test(
     await appendFile(path.join(bundles, String(widest)), 'x')
     const damaged = await runProgram(['backup', 'verify', backup, '--json'])
     t.match(JSON.parse(damaged.stdout), { ok: false, error: { code: 'TILES_DAMAGED' } })
+    const advice = async (): Promise<string> =>
+      (await runProgram(['backup', 'verify', backup])).stderr.replace(/\s+/g, ' ')
+    const ofDamaged = await advice()
+    t.match(ofDamaged, 'back up into a new one')
+    // A first run that fails leaves the cluster's files, and no checkpoint.
+    await rm(path.join(backup, 'log', 'checkpoint'))
+    const ofFailed = await advice()
+    t.match(ofFailed, /holds no complete backup.*Run `countersign backup`/)
+    t.notMatch(ofDamaged + ofFailed, 'mirror')
   },
 )
