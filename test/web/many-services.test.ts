@@ -99,7 +99,7 @@ await t.test(
     t.match(await main.getByRole('cell').nth(3).innerText(), /lab[^]*edge/)
     t.match(
       await main.innerText(),
-      /<img src=x>\\u\{202e\}.* is rolled back on all 900 replicas[^]*and 8 more/,
+      /<img src=x>\\u\{202e\}.* is rolled back, and all 900 replicas have the earlier values[^]*and 8 more/,
     )
     await checkEveryScreen(t, page, 'services-awkward')
 

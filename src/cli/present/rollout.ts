@@ -55,7 +55,7 @@ export function pendingRolloutText(rollout: EntryRollout, has: number): string {
 
 /** Renders each stage and what blocks the next. `reviewLines` shows a rollout that has not started. */
 export function rolloutLines(
-  change: Pick<ChangeView, 'rollout' | 'explanation' | 'waiver' | 'end'>,
+  change: Pick<ChangeView, 'state' | 'rollout' | 'explanation' | 'waiver' | 'end'>,
   options: Options & { readonly adoption?: Adoption | undefined },
 ): string[] {
   const { rollout, explanation, waiver } = change
@@ -82,12 +82,14 @@ export function rolloutLines(
     nextStagePhrase({ ...progress, hasEnd: change.end !== undefined }, options.nowMs),
     style,
   )
+  const isUndone = state === 'everywhere' && change.state === 'ROLLED_BACK'
+  const undone = `was complete before the ${change.end?.state === 'ended' ? 'change ended' : 'rollback'}`
   const where =
     isBrief && !isOver && current !== undefined
       ? `${stageText(current)} (${stageNumberText(rollout)}); `
       : ''
   return flatLines([
-    `Staged rollout: ${where}${next}${isUncertain ? ', at the earliest' : ''}`,
+    `Staged rollout: ${where}${isUndone ? undone : next}${isUncertain ? ', at the earliest' : ''}`,
     !isBrief && stageLines(rollout, isOver, style),
     cured !== undefined && `  ${cured}`,
     paused !== undefined && !isOver && `  ${style.yellow(pauseText(paused, options))}`,

@@ -120,6 +120,15 @@ await t.test('whoever may take it back holds it, and lets it go on', async (t) =
   t.match(late.error, { code: 'TRANSITION_NOT_ALLOWED' })
 })
 
+await t.test('a rollout is not called complete once its change is rolled back', async (t) => {
+  const id = await activate('--set /prod/undone=60 --stage 50%:1m --stage 100%:1m')
+  pass(1)
+  pass(2 * minute)
+  pass(2 * minute)
+  const undone = await cs(`rollback ${id} --as bob`)
+  t.match(undone.stdout + undone.stderr, /ROLLED_BACK[^]*rollout: was complete before the rollback/)
+})
+
 await t.test('a path whose first value is in a rollout names that change', async (t) => {
   const added = (await activate(`--set /prod/added=1 ${plan}`)).slice(0, 8)
   t.match((await json('get /prod/added')).error, {

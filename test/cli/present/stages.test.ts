@@ -73,7 +73,7 @@ const running: RolloutView = {
 
 function linesOf(rollout: RolloutView, ...blocked: readonly Refusal[]): string[] {
   const explanation = { blocked } as unknown as ChangeView['explanation']
-  return rolloutLines({ rollout, explanation }, options)
+  return rolloutLines({ state: 'ACTIVE', rollout, explanation }, options)
 }
 
 await t.test('a rollout says whom it has reached, and when it moves on', async (t) => {

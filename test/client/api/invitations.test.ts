@@ -7,6 +7,7 @@ import {
   invitationLink,
   signInvitation,
   openRequest,
+  programText,
   proposalOfRequest,
   signRecipient,
   signRequest,
@@ -164,4 +165,14 @@ await t.test('a request brings only a trial key that its key has signed', async 
     [await signTrialKey(await makeKeyRequest(holder, signer, ['check']), signer), /one key for/],
   ] as const
   for (const [more, message] of wrong) t.throws(() => open(more), { message })
+})
+
+await t.test('a service that only reads, such as a backup job, is not said to propose', (t) => {
+  t.equal(
+    programText({ kind: 'service', uses: ['propose'] }),
+    'a service; it can read, but make no change of its own',
+  )
+  t.equal(programText({ kind: 'service', uses: ['detect'] }), 'a service; key for detect')
+  t.match(programText({ kind: 'agent', sponsor: 'bob', uses: ['propose'] }), 'key for propose')
+  t.end()
 })

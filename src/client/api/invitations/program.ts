@@ -78,9 +78,11 @@ export function programText({ kind, sponsor, scope, quota, uses }: Program): str
       ? `a trial key, which only reads ${prefixes.join(' ')} and signs the results of trials`
       : `a service that only reads ${prefixes.join(' ')} and reports`
   }
+  // A service can propose only what a federated cluster has approved.
+  const isReader = kind === 'service' && uses.every((use) => use === 'propose')
   return [
     kind === 'agent' ? `a pipeline or AI agent, sponsored by ${sponsor ?? ''}` : 'a service',
-    `key for ${uses.join(', ')}`,
+    isReader ? 'it can read, but make no change of its own' : `key for ${uses.join(', ')}`,
     ...(kind === 'agent' ? [scope ? `scope ${scope.join(' ')}` : 'no scope'] : []),
     ...(quota === undefined ? [] : [`${quota.open} open changes, ${quota.perDay} a day`]),
   ].join('; ')

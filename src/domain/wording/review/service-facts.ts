@@ -130,7 +130,9 @@ function updatePhrase(update: UpdateProgress, isBrief: boolean): Phrase {
   const { of, units, readers } = update
   const [share, title] = [shareText(units, readers), titleOf(update, isBrief)]
   if (of === 'change') return phrase`${share} ${have(units)} ${title}`
-  return phrase`${title} ${of === 'end' ? 'has ended' : 'is rolled back'} on ${share}`
+  // The count includes replicas that never had the change.
+  const undone = of === 'end' ? 'has ended' : 'is rolled back'
+  return phrase`${title} ${undone}, and ${share} ${have(units)} the earlier values`
 }
 
 /** The title is not repeated if the only change in the lines above is the one that rolls out. */

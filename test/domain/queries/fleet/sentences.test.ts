@@ -40,7 +40,10 @@ await t.test('each change that a replica lacks is counted by its title', (t) => 
   scene.start('starting', { revision: 0 })
   scene.start('elsewhere', { reads: ['/prod/shop/log'] })
   t.strictSame(scene.sentences(), [
-    ['"A larger pool" is rolled back on 2 of 4 replicas', '3 of 5 replicas have "More logs"'],
+    [
+      '"A larger pool" is rolled back, and 2 of 4 replicas have the earlier values',
+      '3 of 5 replicas have "More logs"',
+    ],
   ])
   t.end()
 })
@@ -55,7 +58,9 @@ await t.test('a switch has its position, and the end of a temporary one', (t) =>
   t.match(scene.sentences()[0]?.at(-1), /^prod: LOG is "debug" \(ends in \w+\)$/)
   scene.after(3 * hour)
   scene.start('a')
-  t.strictSame(scene.sentences(), [['"Debug" has ended on 1 replica', 'prod: LOG is "info"']])
+  t.strictSame(scene.sentences(), [
+    ['"Debug" has ended, and 1 replica has the earlier values', 'prod: LOG is "info"'],
+  ])
   t.end()
 })
 
