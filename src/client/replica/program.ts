@@ -1,4 +1,5 @@
 /** What the library, `exec` and the file agent do for a unit: they check, apply and probe. They choose no values. */
+import type { RequestCounts } from '../../core/approval/index.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import type { Reads } from '../../base/prefixes.js'
 import { Undeliverable } from '../../domain/formats/settings/undeliverable.js'
@@ -41,6 +42,8 @@ export interface Program {
   /** Begins to find out how the program does with the values that it has now, for `Unit.runsWith` and `Unit.noteHealth`. */
   probe(values: Values): void
   health(): Health
+  /** Returns the latest counts. Undefined while nothing counts the program's requests. */
+  requests?(): RequestCounts | undefined
   /** The longest delays, of which the unit takes a random share. Default: none. */
   delays?(): Pick<Traits, 'delayMs' | 'spreadMs'>
   problem(error: CountersignError): void

@@ -20,7 +20,13 @@ export { decodeBody, type SignedBody } from './bodies/decode-body.js'
 export { validateCheckReport } from './bodies/check.js'
 export { decodeReadToken, decodeReport, decodeSamples } from './bodies/unlogged.js'
 export { decodePlainReport, reasonOf, textBytesOf } from './bodies/report.js'
-export { artifactOf, attemptHealths, detailNames, unwrittenEnd } from './bodies/report-details.js'
+export {
+  artifactOf,
+  attemptHealths,
+  detailNames,
+  durationBoundsMs,
+  unwrittenEnd,
+} from './bodies/report-details.js'
 export { fitReadMode, isReadMode, parseReadMode, placesOf } from './bodies/read-mode.js'
 export {
   clockPath,

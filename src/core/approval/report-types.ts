@@ -66,6 +66,16 @@ export interface ReportDetails {
   readonly driftedAt?: Ms
   /** How the health check has failed, while its program is still within its time to start. No rollout depends on it. */
   readonly unready?: string
+  readonly requests?: RequestCounts
+}
+
+/** The requests that a replica's program has answered in this run, without health checks. No count ever falls. */
+export interface RequestCounts {
+  readonly total: number
+  /** Those that failed by the program's fault, as with a status of 500 or more. */
+  readonly errors: number
+  /** How many took up to each of `durationBoundsMs` and more than the bound before, and lastly how many took longer. */
+  readonly durations?: readonly number[]
 }
 
 /** A replica waits for its turn to take the values of this revision, or has taken them and does not know the outcome yet. */

@@ -1,5 +1,9 @@
 /** Decides from the replicas' reports when a stage passes or fails, and which replica restarts next. */
 export type * from './types.js'
+export type * from './requests/types.js'
+export { requestCountsText } from './requests/explain.js'
+export { forecastErrorRate, msUntilNoticed } from './requests/forecast.js'
+export { evidenceMax, SequentialTest } from './requests/sequential-test.js'
 export { adoptionOf, firstOf } from './adoption.js'
 export { hasUnheardPlaces } from './places.js'
 export { lastStepOf, Reach } from './reach.js'
@@ -31,7 +35,7 @@ export {
 } from './stage-evidence.js'
 export { firstHarmOf, isFailing } from './accidents.js'
 export { explainVerdict, rollbackObstacleText } from './verdict/explain.js'
-export { isRollingOut, type Sight } from './verdict/survey.js'
+export type { Sight } from './verdict/survey.js'
 export { Verdicts, type Ruling } from './verdict/verdicts.js'
 export { namesForServices, namesInNeed } from './coverage.js'
 export { curedAfterMs, isCure, isCured } from './cure.js'

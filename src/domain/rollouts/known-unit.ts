@@ -47,3 +47,6 @@ export function roleOf({ unit, reads, readMode }: KnownUnit): string {
 
 /** Returns the same text for all replicas of a service, whichever relay reports them. */
 export const serviceOf = (unit: KnownUnit): string => `${unit.person} ${roleOf(unit)}`
+
+/** Returns the name under which people know its service. */
+export const serviceNameOf = (unit: KnownUnit): string => unit.readMode?.service ?? unit.person

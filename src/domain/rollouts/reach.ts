@@ -72,6 +72,12 @@ export class Reach {
     )
   }
 
+  /** True until its last stage begins. */
+  get isRollingOut(): boolean {
+    const { moves, stages } = this.change.delivery
+    return moves.length < (stages?.length ?? 1)
+  }
+
   isReadBy({ reads }: Pick<KnownUnit, 'reads'>): boolean {
     return reads.some((prefix) => this.#prefixes.has(prefix))
   }

@@ -11,6 +11,7 @@ import type {
   UnitProblem,
   UnitProblemKind,
 } from '../../core/approval/index.js'
+import type { ServiceRequests } from './requests/types.js'
 
 export type Problem = UnitProblem & { readonly since: Ms }
 
@@ -110,6 +111,8 @@ export interface Adoption extends UnitCounts {
   readonly nextSteps?: readonly string[]
   /** Set while replicas that read the change fail. `nextSteps` has it in words. */
   readonly verdict?: Advice
+  /** For the services that count their requests, the worst first. */
+  readonly requests?: readonly ServiceRequests[]
 }
 
 export interface Counts {
@@ -163,6 +166,8 @@ export interface VerdictRow {
   readonly with: Counts
   readonly without: Counts
   readonly canCompare: boolean
+  /** Set if the verdict rests on these, and not on replicas that fail. */
+  readonly requests?: ServiceRequests
 }
 
 /** What a node concludes about a change whose readers are in trouble. */

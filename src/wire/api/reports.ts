@@ -95,6 +95,13 @@ const unitReport = message(() => v1.UnitReport, {
   isOnlyWritten: optional(flag),
   driftedAt: optional(uint64),
   unready: optional(text),
+  requests: optional(
+    message(() => v1.RequestCounts, {
+      total: uint64,
+      errors: uint64,
+      durations: optional(list(uint64)),
+    }),
+  ),
 })
 
 const eitherForm = request(() => v1.ReportRequest, {
@@ -130,6 +137,29 @@ export function countsByState<State extends string>(
   )
 }
 
+const requestSummary = message(() => v1.RequestSummary, {
+  total: uint64,
+  errors: uint64,
+  typicalMs: optional(number),
+})
+
+const bothGroups = {
+  withChange: as('with', requestSummary),
+  withoutChange: as('without', requestSummary),
+}
+
+const serviceRequests = message(() => v1.ServiceRequests, {
+  service: text,
+  finding: word('warming-up', 'too-few', 'no-harm', 'doubtful', 'raised', 'harmed'),
+  harm: optional(word('errors', 'slowness')),
+  since: optional(uint64),
+  replicasWith: number,
+  replicasWithout: number,
+  ...bothGroups,
+  before: requestSummary,
+  intervals: list(message(() => v1.RequestInterval, { at: uint64, ...bothGroups })),
+})
+
 const adoption = message(() => v1.Adoption, {
   changeId: text,
   of: word('change', 'rollback'),
@@ -154,6 +184,7 @@ const adoption = message(() => v1.Adoption, {
   isOverwritten: optional(flag),
   written: optional(number),
   early: optional(number),
+  requests: optional(list(serviceRequests)),
   verdict: optional(
     message(() => v1.ChangeVerdict, {
       kind: text,

@@ -36,6 +36,7 @@ const every: Required<ReportDetails> = {
   isOnlyWritten: true,
   driftedAt: 9,
   unready: 'timed out',
+  requests: { total: 12, errors: 1, durations: [10, 0, 2] },
 }
 
 const labelled = (...labels: readonly (readonly [string, string])[]): UnitReport => ({

@@ -14,13 +14,31 @@ import {
   type FieldsOf,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
-import type { ReportDetails, ReportedAttempt, ReportedTurn } from '../report-types.js'
+import type {
+  ReportDetails,
+  ReportedAttempt,
+  ReportedTurn,
+  RequestCounts,
+} from '../report-types.js'
 import { readMode } from './read-mode.js'
 
 /** Stands in `alone` for the end of a temporary change whose paths were overwritten. No delivery has this revision. */
 export const unwrittenEnd = 1
 
 export const attemptHealths = ['starting', 'healthy', 'failing', 'declined'] as const
+
+/** The bounds of the buckets of `durations`. */
+export const durationBoundsMs = [16, 32, 64, 128, 256, 512, 1024, 2048, 4096] as const
+
+const requests = object<RequestCounts>(
+  {
+    total: required(integer()),
+    errors: required(integer()),
+    durations: optional(listOf(integer(), { max: durationBoundsMs.length + 1 })),
+  },
+  ({ total, errors }, at) =>
+    errors <= total ? null : invalid(within(at, 'errors'), 'must not be more than total'),
+)
 
 const revisions = optional(listOf(integer(), { max: limits.reportRevisionsMax }))
 
@@ -60,6 +78,7 @@ export const detailFields: FieldsOf<ReportDetails> = {
   isOnlyWritten: optional(flag),
   driftedAt: optional(integer()),
   unready: optional(text(limits.reportWhyBytesMax)),
+  requests: optional(requests),
 }
 
 export const detailNames = Object.keys(detailFields) as readonly (keyof ReportDetails)[]

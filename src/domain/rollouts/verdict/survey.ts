@@ -71,10 +71,6 @@ export interface Survey {
   readonly services: ReadonlyMap<string, ServiceSurvey>
 }
 
-export function isRollingOut({ change: { delivery } }: Reach): boolean {
-  return delivery.moves.length < (delivery.stages?.length ?? 1)
-}
-
 export function* surveyChange(
   change: WatchedChange,
   troubled: ReadonlySet<string>,
@@ -106,7 +102,7 @@ export function* surveyChange(
   }
   const services = new Map<string, ServiceSurvey>()
   for (const [key, replicas] of yield* filterInSteps(all, ([one]) => troubled.has(one))) {
-    const row = yield* countRow(replicas, { history, nowMs, isLastStage: !isRollingOut(reach) })
+    const row = yield* countRow(replicas, { history, nowMs, isLastStage: !reach.isRollingOut })
     const cause = row.failed[0] && outsideCauses.get(reportedServiceOf(row.failed[0].unit))
     const isShared = running.some(([other]) => other !== key)
     services.set(key, {

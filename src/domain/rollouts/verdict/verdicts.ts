@@ -8,6 +8,7 @@ import { unitForgottenAfterMs } from '../limits.js'
 import { serviceOf } from '../known-unit.js'
 import { withPlaces } from '../places.js'
 import { lastStepOf, type Reach } from '../reach.js'
+import { RequestWatch } from '../requests/request-watch.js'
 import type { Failure } from '../stage-evidence.js'
 import { standingsOf } from '../standing.js'
 import type { KnownUnit, Turn, TurnQuestion, Verdict, VerdictKind } from '../types.js'
@@ -15,13 +16,7 @@ import { isOutweighed } from '../weight.js'
 import { decideNextSteps, isBlaming, isDecisive, verdictKinds } from './decide.js'
 import { noComparison } from './service-comparisons.js'
 import { ServiceVerdicts, type Entry, type Finding } from './service-verdicts.js'
-import {
-  isRollingOut,
-  surveyChange,
-  type Sight,
-  type Survey,
-  type WatchedChange,
-} from './survey.js'
+import { surveyChange, type Sight, type Survey, type WatchedChange } from './survey.js'
 import { hadRunWell } from './table.js'
 
 /** Each replica may be a service of its own, and people need only the worst. */
@@ -51,6 +46,7 @@ const askerOf = ({ person, reads }: Pick<KnownUnit, 'person' | 'reads'>): string
   `${person} ${reads.join(' ')}`
 
 export class Verdicts {
+  readonly requests = new RequestWatch()
   readonly #services = new Map<string, Service>()
   /** The secrets, switches and emergencies that have run well. The replica that has shown it may be gone. */
   readonly #proven = new Set<Hex16>()
@@ -72,6 +68,7 @@ export class Verdicts {
 
   /** `changes` are in the order of their activation. */
   *update(changes: readonly WatchedChange[], sight: Sight): Steps<void> {
+    yield* this.requests.observe(changes, sight)
     const troubled = yield* groupInSteps(sight.troubled, serviceOf)
     yield* this.#track(troubled, changes, sight.nowMs)
     const keys = new Set(troubled.keys())
@@ -152,7 +149,7 @@ export class Verdicts {
         const { reach, at, until = at + usualBakeMs } = change
         const isRecent = nowMs < until
         const isActive = reach.change.rolledBackAt === undefined
-        const isCurrent = lastStepOf(reach.change) === latest || (isActive && isRollingOut(reach))
+        const isCurrent = lastStepOf(reach.change) === latest || (isActive && reach.isRollingOut)
         if (
           isCurrent ||
           (isRecent && (isWide || (isActive && (yield* isBlamedBy(own, reach, history)))))

@@ -253,6 +253,7 @@ export const adoptionAnswer = objectOf<Adoption>({
   waitsFor: optional(text),
   nextSteps: optional(texts),
   verdict: optional(anyObject),
+  requests: optional(objects),
 })
 
 const service: Fields<ServiceRow> = { name: text, health: text, cells: objects }

@@ -15,6 +15,7 @@ import {
   type TurnQuestion,
   type Verdict,
   type KnownUnit,
+  type ServiceRequests,
   type SignalProblem,
   type TurnTimes,
 } from '../../../domain/rollouts/index.js'
@@ -36,6 +37,9 @@ export interface AdoptionQuery {
 /** What this node has concluded from the reports. */
 interface Findings {
   verdictOn(changeId: Hex16): Verdict | undefined
+  requestsOn(changeId: Hex16): readonly ServiceRequests[]
+  /** Returns undefined if the replica does not count its requests, or has only just begun. */
+  requestsPerSecond(unit: KnownUnit): number | undefined
   holdOn(changeId: Hex16): StageHold | undefined
   /** Returns when its detector will pass the current stage, if only time has to pass. */
   passesAt(changeId: Hex16): number | undefined
@@ -134,8 +138,10 @@ export function* adoptionsOf(
     const adoption = verdict ? yield* paced(() => withVerdict(counted, verdict, now())) : counted
     const isOverwritten =
       changeIds.includes(changeId) && (yield* isRollbackOverwritten(now, change))
+    const requests = port.findings?.()?.requestsOn(changeId) ?? []
     adoptions.push({
       ...adoption,
+      ...(requests.length > 0 && { requests }),
       ...(isOverwritten && { isOverwritten }),
     })
     yield 0

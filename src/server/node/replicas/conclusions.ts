@@ -32,7 +32,6 @@ import {
   type Sight,
   type StageHold,
   isHeldByCallers,
-  isRollingOut,
   namesInNeed,
   curedAfterMs,
   isCure,
@@ -139,7 +138,7 @@ export class Conclusions {
     }
     const terms = reports ?? anyReporter
     const criteria = { delivery, applied: terms.applied, history }
-    const isWatched = isRecovering || (reports !== undefined && isRollingOut(reach))
+    const isWatched = isRecovering || (reports !== undefined && reach.isRollingOut)
     const counts = countingReporters(situation.reads, terms)
     // Most changes only bake, and need no look at the healthy units.
     const some = yield* standingsOf(reach, isWatched ? situation.units : situation.troubled)

@@ -11,7 +11,9 @@ import {
   findOutsideCauses,
   isFailing,
   Verdicts,
+  type KnownUnit,
   type RollbackObstacle,
+  type ServiceRequests,
   type StageHold,
   type Turn,
   type TurnQuestion,
@@ -127,6 +129,14 @@ export class UnitResponder {
 
   verdictOn(changeId: Hex16): Verdict | undefined {
     return this.#isWatching ? this.#verdicts.about(changeId)?.verdict : undefined
+  }
+
+  requestsOn(changeId: Hex16): readonly ServiceRequests[] {
+    return this.#verdicts.requests.about(changeId)
+  }
+
+  requestsPerSecond(unit: KnownUnit): number | undefined {
+    return this.#verdicts.requests.requestsPerSecond(unit)
   }
 
   holdOn(changeId: Hex16): StageHold | undefined {

@@ -1,0 +1,51 @@
+/** What one interval says for harm, as a ratio of likelihoods: above 1 it speaks for harm, and below 1 against. */
+import { evidenceMax } from './sequential-test.js'
+import { meanDoublings, type Traffic } from './traffic.js'
+
+/** Replicas always differ, so twice the errors are no harm. These multiples are. */
+const times = { harmless: 2, harmful: [5, 20, 100] }
+/** A lower rate of errors counts as this one. So harm begins where about one request in 100 fails. */
+const usualRateMin = 0.003
+/** More than the doubling by which a bucket's bound can part two nearly equal durations. */
+const slowerTimes = 2.5
+/** The mean of fewer durations says nothing. */
+const timedMin = 5
+/** How often an interval looks slower by chance at most, and how often it does if answers are slower. */
+const looksSlower = { byChance: 0.05, ifHarmed: 0.05 * evidenceMax }
+
+/** `logRatio` compares a harmful multiple with the harmless one. */
+function meanOverHarms(logRatio: (harmful: number) => number): number {
+  const sum = times.harmful.reduce((all, one) => all + Math.exp(logRatio(one)), 0)
+  return sum / times.harmful.length
+}
+
+/**
+ * If nothing is wrong, each error lands on one of the two groups in proportion to its requests. That holds whatever the
+ * rate is, so an outage that all share is no evidence.
+ */
+export function errorsAgainstOthers(own: Traffic, others: Traffic): number {
+  const odds = own.requests / others.requests
+  const logLikelihood = (multiple: number): number =>
+    own.errors * Math.log(multiple) - (own.errors + others.errors) * Math.log1p(multiple * odds)
+  return meanOverHarms((harmful) => logLikelihood(harmful) - logLikelihood(times.harmless))
+}
+
+/** Compares a count of errors with what the usual rates would give, by Poisson's distribution. */
+export function errorsAgainstUsual(errors: number, expected: number): number {
+  return meanOverHarms(
+    (harmful) =>
+      errors * Math.log(harmful / times.harmless) - (harmful - times.harmless) * expected,
+  )
+}
+
+/** One more error is assumed, because a short past may have had none by luck. */
+export const usualErrorRate = ({ requests, errors }: Traffic): number =>
+  Math.max(usualRateMin, (errors + 1) / requests)
+
+/** The durations of one interval depend on each other, so it only counts whether they look slower. */
+export function slownessAgainst(own: Traffic, other: Traffic): number {
+  if (Math.min(own.timed, other.timed) < timedMin) return 1
+  const { byChance, ifHarmed } = looksSlower
+  const isSlower = meanDoublings(own) - meanDoublings(other) > Math.log2(slowerTimes)
+  return isSlower ? ifHarmed / byChance : (1 - ifHarmed) / (1 - byChance)
+}

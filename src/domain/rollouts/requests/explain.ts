@@ -1,0 +1,23 @@
+/** Puts the requests of a service into words. */
+import { counted } from '../../../base/wording.js'
+import type { RequestHarm, RequestSummary, ServiceRequests } from './types.js'
+
+function summaryText({ total, errors, typicalMs }: RequestSummary, harm: RequestHarm): string {
+  const requests = counted(total, 'request')
+  if (harm === 'slowness') return `${requests} typically took up to ${typicalMs ?? 0} ms`
+  return `${errors} of ${requests} failed (${Number(((100 * errors) / total).toPrecision(2))} %)`
+}
+
+/** Returns the counts behind a finding, as a clause without its full stop. It holds no text of users. */
+export function requestCountsText({ harm = 'errors', ...groups }: ServiceRequests): string {
+  const sides = [
+    ['with the change', groups.with],
+    ['without it', groups.without],
+    ['before it', groups.before],
+  ] as const
+  return sides
+    .flatMap(([side, summary]) =>
+      summary.total > 0 ? `${side}, ${summaryText(summary, harm)}` : [],
+    )
+    .join('; ')
+}

@@ -1,0 +1,46 @@
+/** What the requests of a service show about a change (docs/reference/requests.md). */
+import type { Ms } from '../../../core/approval/index.js'
+
+export interface RequestSummary {
+  readonly total: number
+  readonly errors: number
+  /** A typical request took up to this long. Absent if the program does not time its requests. */
+  readonly typicalMs?: number
+}
+
+export type RequestHarm = 'errors' | 'slowness'
+
+/**
+ * - `warming-up`: no replica has run the change for long enough.
+ * - `too-few`: there is too little traffic to tell, or nothing to compare it with.
+ * - `no-harm`: nothing shows harm.
+ * - `doubtful`: the last intervals point to harm, which is not sure yet.
+ * - `raised`: the replicas with the change do worse than before, but not surely worse than others.
+ * - `harmed`: they do worse than before, and worse than the replicas without it.
+ */
+export type RequestFinding = 'warming-up' | 'too-few' | 'no-harm' | 'doubtful' | 'raised' | 'harmed'
+
+/** One interval, which ended at `at`. */
+export interface RequestInterval {
+  readonly at: Ms
+  readonly with: RequestSummary
+  readonly without: RequestSummary
+}
+
+export interface ServiceRequests {
+  readonly service: string
+  readonly finding: RequestFinding
+  /** Set for `doubtful`, `raised` and `harmed`, as is `since`. */
+  readonly harm?: RequestHarm
+  readonly since?: Ms
+  /** The replicas that counted in the last interval. */
+  readonly replicasWith: number
+  readonly replicasWithout: number
+  /** The two groups since `since`, or else over all of `intervals`. */
+  readonly with: RequestSummary
+  readonly without: RequestSummary
+  /** The replicas with the change in the minutes before they took it. */
+  readonly before: RequestSummary
+  /** The latest ones, the oldest first. */
+  readonly intervals: readonly RequestInterval[]
+}
