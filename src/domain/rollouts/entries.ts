@@ -56,6 +56,8 @@ export interface Entry {
   readonly run: Run
   report: UnitReport
   details: Details
+  /** The details as a text, to notice when they change. Counts always do, so they wait for a relay's next cycle. */
+  news: string
   everyMs: number
   /** The node that passed on the latest report; null if it came directly. */
   through: string | null

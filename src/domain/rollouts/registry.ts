@@ -239,8 +239,7 @@ export class UnitRegistry {
     // A relay passes new details on at once. They leave `changedAt` alone, which decides between the reports of a unit.
     const isNews =
       known !== undefined &&
-      (!areSameLabels(known.report.labels, report.labels) ||
-        JSON.stringify(known.details) !== JSON.stringify(entry.details))
+      (!areSameLabels(known.report.labels, report.labels) || known.news !== entry.news)
     if (known?.weight === entry.weight && roomFor(known) === roomFor(entry)) {
       run.service.heard(entry, known)
       Object.assign(known, entry)
@@ -382,6 +381,8 @@ function heard(
   const state = stateOf(report, relay)
   const problem = problemAfter(known?.problem, report, now)
   const details = detailsOf(report)
+  const { requests: _counts, ...said } = details
+  const news = JSON.stringify(said)
   const isSameRevision = known?.report.revision === report.revision
   const isSame =
     isSameRevision &&
@@ -395,9 +396,10 @@ function heard(
     signer,
     relay,
     run,
-    weight: 1 + Math.floor((textBytesOf(report) + JSON.stringify(details).length) / 512),
+    weight: 1 + Math.floor((textBytesOf(report) + news.length) / 512),
     report,
     details,
+    news,
     everyMs,
     through,
     state,

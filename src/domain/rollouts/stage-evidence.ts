@@ -18,6 +18,7 @@ import {
 import { hasLabels, isAwaitingTurn, roleOf, serviceOf } from './known-unit.js'
 import { withPlaces } from './places.js'
 import type { Reporter } from './reporters.js'
+import type { ServiceRequests } from './requests/types.js'
 import { isReached, type Standing } from './standing.js'
 import type { KnownUnit } from './types.js'
 
@@ -115,6 +116,8 @@ export interface Failure {
   readonly reached: number
   /** True if it would be no failure without the silent units. */
   readonly restsOnSilence: boolean
+  /** Set if it rests on these. `failed` then has all replicas of that service with the change. */
+  readonly requests?: ServiceRequests
 }
 
 /** Returns null unless more of some reporter's reached units have failed than the rule allows. */

@@ -6,6 +6,7 @@ import { timeText } from '../../base/time-text.js'
 import { isTakingTurn } from './known-unit.js'
 import { hasUnheardPlaces } from './places.js'
 import { distinctReporters, type Reporter } from './reporters.js'
+import type { ServiceRequests } from './requests/types.js'
 import { someOf } from './stage-warnings.js'
 import type { Standing } from './standing.js'
 import type { Adoption, StageHold, Verdict } from './types.js'
@@ -36,6 +37,8 @@ export interface StageTerms {
   readonly isWaivable?: boolean
   readonly verdict?: Verdict | undefined
   readonly hold?: StageHold | undefined
+  /** What the requests show, the worst first. */
+  readonly requests?: readonly ServiceRequests[] | undefined
   /** When this node will pass the stage, if only time has to pass. */
   readonly passesAt?: number | undefined
 }
@@ -66,6 +69,7 @@ export function* explainWait(
     signals = [],
     verdict,
     hold,
+    requests = [],
     isHeld = false,
     isWaivable = false,
     listensSince = 0,
@@ -79,6 +83,7 @@ export function* explainWait(
     ...(isHeld ? [] : yield* reasonsOfUnits(readers, reporters, counts, criteria, listensSince)),
     ...(isDisputed ? [{ why: 'people must decide about the failures of one service' }] : []),
     ...(hold === undefined ? [] : [holds[hold]]),
+    ...requests.slice(0, 1).flatMap(reasonOfRequests),
     ...signals.map(({ name, problem }) => ({
       why: `the watched metric ${name} ${problem}`,
       remedy: 'To see the metrics and their sources: countersign signal list',
@@ -102,6 +107,7 @@ export function* explainWait(
   // A waiver is for evidence that is missing, not for evidence of harm, unless that is the word of one service.
   const isHarmful =
     isMetricBad ||
+    requests.some(({ finding }) => finding === 'harmed' || finding === 'doubtful') ||
     verdict?.rows.some(({ kind }) => kind === 'untested' || kind === 'comparing') === true ||
     (yield* filterInSteps(allOf(reporters), isEvidence)).some(
       ({ state }) => state === 'failing' || state === 'refused' || state === 'died',
@@ -118,6 +124,13 @@ export function* explainWait(
     waitsFor: reasons.map(({ why }) => why).join('; '),
     ...(nextSteps.length > 0 && { nextSteps }),
   }
+}
+
+function reasonOfRequests({ finding, harm }: ServiceRequests): readonly Reason[] {
+  if (harm === undefined) return []
+  const what = harm === 'errors' ? 'fail more requests' : 'answer more slowly'
+  const doubt = finding === 'doubtful' ? ', and the nodes are not yet sure why' : ''
+  return [{ why: `its replicas ${what} than before${doubt}` }]
 }
 
 function* reasonsOfUnits(

@@ -90,8 +90,9 @@ export class HarmTests {
     }
     return (
       find('harmed', (usual, others) => usual.isSure && others.isSure) ??
-      find('raised', (usual) => usual.isSure) ??
-      find('doubtful', (usual) => usual.isDoubtful)
+      // With few replicas, the comparison with the others takes longer than that with the past.
+      find('raised', (usual, others) => usual.isSure && others.chance === 1) ??
+      find('doubtful', (usual) => usual.isSure || usual.isDoubtful)
     )
   }
 }

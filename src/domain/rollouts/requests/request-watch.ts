@@ -35,6 +35,12 @@ export interface FollowedChange {
   readonly reports?: ReportTerms | undefined
 }
 
+interface Moment {
+  readonly nowMs: Ms
+  readonly units: readonly KnownUnit[]
+  readonly reads: Documents
+}
+
 interface Replica {
   unit: KnownUnit
   readonly traffic: ReplicaTraffic
@@ -51,22 +57,28 @@ const keyOf = (unit: KnownUnit): string => `${unit.signer} ${serviceOf(unit)}\n$
 
 export class RequestWatch {
   readonly #replicas = new Map<string, Replica>()
-  /** By change, and then by {@link serviceOf}. */
-  #followed = new Map<Hex16, Map<string, Followed>>()
-  #concerns: ReadonlyMap<Hex16, ReadonlyMap<string, ServiceRequests>> = new Map()
+  /** By {@link serviceOf}, and then by change. */
+  #followed = new Map<string, ReadonlyMap<Hex16, Followed>>()
+  #alarms: ReadonlyMap<string, ReadonlyMap<Hex16, ServiceRequests>> = new Map()
   #dueAt: Ms = -Infinity
 
   /** Returns what the services show, the worst first. After a rollback, that is what they showed last. */
   about(changeId: Hex16): readonly ServiceRequests[] {
     const rank = ({ finding }: ServiceRequests): number => worstFirst.indexOf(finding)
-    return Array.from(this.#followed.get(changeId)?.values() ?? [], (one) => one.requests.found)
+    return this.#following(changeId)
+      .map(({ found }) => found)
       .sort((a, b) => rank(a) - rank(b))
       .slice(0, servicesShownMax)
   }
 
-  /** The findings that point to harm: by active change, and then by {@link serviceOf}. */
-  get concerns(): ReadonlyMap<Hex16, ReadonlyMap<string, ServiceRequests>> {
-    return this.#concerns
+  /** True while the requests of some service point to harm, surely or not. */
+  isSuspect(changeId: Hex16): boolean {
+    return this.#following(changeId).some(({ pointsToHarm }) => pointsToHarm)
+  }
+
+  /** The findings that call for a verdict: by {@link serviceOf}, and then by change. */
+  get alarms(): ReadonlyMap<string, ReadonlyMap<Hex16, ServiceRequests>> {
+    return this.#alarms
   }
 
   /** Returns undefined if the replica does not count its requests, or has only just begun. */
@@ -75,32 +87,28 @@ export class RequestWatch {
   }
 
   /** `changes` are in the order of their activation. Call it at least once a second. */
-  *observe(
-    changes: readonly FollowedChange[],
-    { units, nowMs, reads }: { units: readonly KnownUnit[]; nowMs: Ms; reads: Documents },
-  ): Steps<void> {
+  *observe(changes: readonly FollowedChange[], moment: Moment): Steps<void> {
+    const { units, nowMs } = moment
     const isDue = nowMs >= this.#dueAt || nowMs < this.#dueAt - intervalMs
     if (!isDue) return
     this.#dueAt = nowMs + intervalMs
     const counting = yield* this.#count(units, nowMs)
-    const followed = new Map<Hex16, Map<string, Followed>>()
+    const followed = new Map<string, ReadonlyMap<Hex16, Followed>>()
+    const alarms = new Map<string, ReadonlyMap<Hex16, ServiceRequests>>()
     for (const [service, replicas] of yield* groupInSteps(counting, (one) => serviceOf(one.unit))) {
-      const own = changesOf(replicas, changes)
-      const hasNewRollback = own.some(
-        (one) =>
-          isUndone(one) && this.#followed.get(one.changeId)?.get(service)?.isUndone === false,
-      )
-      for (const change of own) {
-        const known = this.#followed.get(change.changeId)?.get(service)
-        if (hasNewRollback && !isUndone(change)) known?.requests.beginAgain()
-        const next = yield* follow(change, known, replicas, { nowMs, reads })
-        const services = followed.get(change.changeId) ?? new Map<string, Followed>()
-        if (next !== undefined) followed.set(change.changeId, services.set(service, next))
-      }
+      const known = this.#followed.get(service) ?? new Map<Hex16, Followed>()
+      const own = yield* followAll(changesOf(replicas, changes), known, replicas, moment)
+      followed.set(service, own)
+      const alarming = alarmsAmong(own)
+      if (alarming.size > 0) alarms.set(service, alarming)
       yield 0
     }
     this.#followed = followed
-    this.#concerns = concernsOf(followed)
+    this.#alarms = alarms
+  }
+
+  #following(changeId: Hex16): ChangeRequests[] {
+    return [...this.#followed.values()].flatMap((own) => own.get(changeId)?.requests ?? [])
   }
 
   /** Ends the interval of each replica that counts, and returns those. */
@@ -147,11 +155,30 @@ function changesOf(
   )
 }
 
+function* followAll(
+  changes: readonly FollowedChange[],
+  known: ReadonlyMap<Hex16, Followed>,
+  replicas: readonly Replica[],
+  moment: Moment,
+): Steps<ReadonlyMap<Hex16, Followed>> {
+  const hasNewRollback = changes.some(
+    (one) => isUndone(one) && known.get(one.changeId)?.isUndone === false,
+  )
+  const followed = new Map<Hex16, Followed>()
+  for (const change of changes) {
+    const before = known.get(change.changeId)
+    if (hasNewRollback && !isUndone(change)) before?.requests.beginAgain()
+    const next = yield* follow(change, before, replicas, moment)
+    if (next !== undefined) followed.set(change.changeId, next)
+  }
+  return followed
+}
+
 function* follow(
   change: FollowedChange,
   known: Followed | undefined,
   all: readonly Replica[],
-  { nowMs, reads }: { readonly nowMs: Ms; readonly reads: Documents },
+  { nowMs, reads }: Moment,
 ): Steps<Followed | undefined> {
   if (isUndone(change)) {
     if (known?.isUndone === false) known.requests.restorePasts(all.map(({ traffic }) => traffic))
@@ -190,16 +217,17 @@ function sideOf(unit: KnownUnit, reach: Reach): Side {
   return revision >= reach.dueAt(unit, at) || ahead.includes(at) ? 'with' : 'without'
 }
 
-function concernsOf(
-  followed: ReadonlyMap<Hex16, ReadonlyMap<string, Followed>>,
-): RequestWatch['concerns'] {
-  const concerns = new Map<Hex16, Map<string, ServiceRequests>>()
-  for (const [changeId, services] of followed) {
-    for (const [service, { requests, isUndone }] of services) {
-      if (isUndone || !requests.pointsToHarm) continue
-      const own = concerns.get(changeId) ?? new Map<string, ServiceRequests>()
-      concerns.set(changeId, own.set(service, requests.found))
-    }
+/**
+ * `own` has the changes of one service, the oldest first. Returns those whose replicas surely do worse than before. If
+ * that goes with a later change, which some replicas lack, it says nothing about the earlier ones.
+ */
+function alarmsAmong(own: ReadonlyMap<Hex16, Followed>): ReadonlyMap<Hex16, ServiceRequests> {
+  const alarms = new Map<Hex16, ServiceRequests>()
+  for (const [changeId, { requests, isUndone }] of own) {
+    if (isUndone || !requests.pointsToHarm) continue
+    const { found } = requests
+    if (found.finding !== 'raised' && found.replicasWithout > 0) alarms.clear()
+    if (found.finding !== 'doubtful') alarms.set(changeId, found)
   }
-  return concerns
+  return alarms
 }

@@ -5,9 +5,12 @@
  *                       without it: healthy   without it: failing   nobody is without it
  *   with it: healthy    healthy               forward               healthy
  *   with it: failing    harmful               alike                 untested, until a comparison has been made
+ *   with it: requests   harmful               alike                 untested, until a comparison has been made
+ *   fail or are slow
  */
 import type { Ms } from '../../../core/approval/index.js'
 import { recoveredWithinMs, reportedWithinMs } from '../accidents.js'
+import type { ServiceRequests } from '../requests/types.js'
 import type { NextStep, VerdictKind } from '../types.js'
 import type { Outcome } from './comparison.js'
 import { unwellShareMax, type Row, type RowAfterRollback } from './table.js'
@@ -82,6 +85,25 @@ function decideWithoutComparison(row: Row, context: Context): VerdictKind {
   if (!row.isLatest || row.hasCommonCause || hasOtherSuspect) return 'unknown'
   if (row.with.failing <= healthyAnywhere) return 'unknown'
   return 2 * row.lasting > row.with.failing + healthyAnywhere ? 'lasting' : 'untested'
+}
+
+/** The verdicts that leave room for what the requests show: few replicas fail, or none. */
+const quietKinds: readonly VerdictKind[] = ['healthy', 'unrelated', 'few', 'comparing']
+
+/** `byReplicas` is the verdict of {@link decideVerdict}. Returns undefined if that one stands. */
+export function readRequests(
+  { finding, replicasWithout }: ServiceRequests,
+  byReplicas: VerdictKind,
+  { protection, comparison }: Pick<Context, 'protection' | 'comparison'>,
+): VerdictKind | undefined {
+  const isHarmed = finding === 'harmed'
+  if (isDecisive(byReplicas) || !(isHarmed || quietKinds.includes(byReplicas))) return undefined
+  // Requests count only after the warm-up, so such a change has run well.
+  if (protection !== 'none') return 'protected'
+  if (isHarmed) return 'harmful'
+  if (comparison === 'running') return 'comparing'
+  if (comparison !== 'offered' && comparison !== 'none') return comparison
+  return replicasWithout > 0 ? 'alike' : 'untested'
 }
 
 export function decideAfterRollback(row: RowAfterRollback): VerdictKind {

@@ -1,6 +1,8 @@
 /** Puts a verdict into words. The terminal, the page and notifications all print these. */
 import type { Hex16 } from '../../../core/approval/index.js'
 import { shortId } from '../../../base/short-id.js'
+import { requestCountsText } from '../requests/explain.js'
+import type { RequestHarm, ServiceRequests } from '../requests/types.js'
 import type { Counts, RollbackObstacle, Verdict, VerdictKind, VerdictRow } from '../types.js'
 import { isBlaming } from './decide.js'
 
@@ -38,6 +40,21 @@ const findings: Readonly<Record<VerdictKind, string>> = {
   healthy: '',
 }
 
+const harms: Readonly<Record<RequestHarm, string>> = {
+  errors: 'More requests fail since this change.',
+  slowness: 'Requests take longer since this change.',
+}
+
+/** What follows one of `harms`, where `findings` speaks of replicas that fail. */
+const requestFindings: Readonly<Partial<Record<VerdictKind, string>>> = {
+  harmful: 'The replicas without it do better.',
+  alike:
+    'The replicas without it do no better, so it is not rolled back. Look at the services that they call, and whether the change overloads one.',
+  untested: 'No replica is left without it, so the cause is unknown.',
+  comparing:
+    'One replica is trying the earlier values. The change is rolled back only if that helps, and a restart does not.',
+}
+
 const obstacles: Readonly<Record<Extract<RollbackObstacle, string>, string>> = {
   'no-rollback': 'it has no pre-approved rollback, or the time for that is over',
   'no-reports': 'reports of replicas cannot undo this change',
@@ -60,13 +77,34 @@ export function explainVerdict(
 ): readonly string[] {
   const lines = rows.map((row) => {
     const service = rows.length > 1 ? `For ${row.service}: ` : ''
-    return [service + findings[row.kind], ...outlookOf(row, obstacle), tableText(row)].join(' ')
+    const { kind, requests } = row
+    const sentences = requests
+      ? [...requestSentences(row, requests, obstacle), `Counts: ${requestCountsText(requests)}.`]
+      : [findings[kind], ...outlookOf(row, obstacle), tableText(row)]
+    return service + sentences.join(' ')
   })
   const ids = suspects.filter(isVisible).map(shortId)
   if (ids.length < suspects.length) ids.push('a restricted one')
   return ids.length === 0
     ? lines
     : [...lines, `Other changes that could be the cause: ${ids.join(', ')}.`]
+}
+
+function requestSentences(
+  row: VerdictRow,
+  { harm = 'errors' }: ServiceRequests,
+  obstacle: Verdict['obstacle'],
+): readonly string[] {
+  const { kind, canCompare } = row
+  const finding = [harms[harm], requestFindings[kind] ?? findings[kind]]
+  if (isBlaming(kind)) return [...finding, ...outlookOf(row, obstacle)]
+  if (kind !== 'untested') return finding
+  return [
+    ...finding,
+    canCompare && obstacle === undefined
+      ? 'One replica will try the earlier values.'
+      : 'Unless a replica can try the earlier values, people must decide.',
+  ]
 }
 
 function outlookOf(

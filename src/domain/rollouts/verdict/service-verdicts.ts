@@ -5,7 +5,13 @@ import { provenMs } from '../services.js'
 import { isEvidence } from '../stage-evidence.js'
 import { isReached } from '../standing.js'
 import type { VerdictKind } from '../types.js'
-import { decideAfterRollback, decideVerdict, isDecisive, type Context } from './decide.js'
+import {
+  decideAfterRollback,
+  decideVerdict,
+  isDecisive,
+  readRequests,
+  type Context,
+} from './decide.js'
 import { ServiceComparisons, type Candidate } from './service-comparisons.js'
 import type { ServiceSurvey, Sight, Survey } from './survey.js'
 import { countAfterRollback, hadRunWell, type Row } from './table.js'
@@ -15,6 +21,7 @@ export interface Entry extends ServiceSurvey, Pick<Context, 'protection'> {
   readonly survey: Survey
 }
 
+/** Its `requests` are set only if the verdict rests on them. */
 export interface Finding extends Entry {
   readonly kind: VerdictKind
   /** True if the replicas can compare. If not, a failure that lasts is enough for a rollback. */
@@ -66,19 +73,30 @@ export class ServiceVerdicts {
   }
 
   #decideOne(entry: Entry, sight: Sight): Finding {
-    const { row, survey, replicas } = entry
+    const { row, survey, replicas, requests } = entry
     const { changeId, reach } = survey.change
     const { nowMs } = sight
     if (reach.change.rolledBackAt !== undefined) {
       const counted = { ...row, ...countAfterRollback(replicas, reach.change.rolledBackAt) }
       const kind = decideAfterRollback(counted)
-      return { ...entry, row: counted, kind, canCompare: false, selection: 'usual' }
+      return {
+        ...entry,
+        row: counted,
+        requests: undefined,
+        kind,
+        canCompare: false,
+        selection: 'usual',
+      }
     }
     const past = this.#past.get(changeId) ?? { outageAt: -Infinity, forwardSince: undefined }
     this.#past.set(changeId, past)
     const comparison =
       entry.protection === 'none' && mayHaveRunWithout(entry, sight)
-        ? this.comparisons.stateOf(changeId, row.harmedAt, nowMs)
+        ? this.comparisons.stateOf(
+            changeId,
+            Math.min(row.harmedAt, requests?.since ?? Infinity),
+            nowMs,
+          )
         : 'none'
     const canCompare = comparison !== 'none'
     const kind = decideVerdict(row, {
@@ -95,7 +113,9 @@ export class ServiceVerdicts {
     // An outage may reach the replicas with the change last, or leave them first.
     const isEarly = nowMs < (past.forwardSince ?? -Infinity) + reportedWithinMs
     const selection = selectionAfter(kind, row, past, nowMs)
-    return { ...entry, kind: isEarly ? 'early' : kind, canCompare, selection }
+    const byRequests = requests && readRequests(requests, kind, { ...entry, comparison })
+    if (byRequests !== undefined) return { ...entry, kind: byRequests, canCompare, selection }
+    return { ...entry, requests: undefined, kind: isEarly ? 'early' : kind, canCompare, selection }
   }
 
   #needsTest(finding: Finding, sight: Sight): boolean {

@@ -14,6 +14,8 @@ import { reportedServiceOf, type OutsideCause } from '../outside-causes.js'
 import { roleOf, serviceOf } from '../known-unit.js'
 import type { Reach } from '../reach.js'
 import { countingReporters, type Documents } from '../reporters.js'
+import type { RequestWatch } from '../requests/request-watch.js'
+import type { ServiceRequests } from '../requests/types.js'
 import { allOf, failureOf, reportersOf, type Failure, type Reporters } from '../stage-evidence.js'
 import { standingsOf, type Standing } from '../standing.js'
 import type { KnownUnit, RollbackObstacle } from '../types.js'
@@ -55,6 +57,8 @@ export interface ServiceSurvey extends Pick<
   readonly row: Row
   /** The other changes that went out just before the failure. */
   readonly suspects: readonly Hex16[]
+  /** Set if its replicas with the change surely fail more requests than before, or are slower. */
+  readonly requests: ServiceRequests | undefined
 }
 
 export interface Survey {
@@ -74,6 +78,7 @@ export interface Survey {
 export function* surveyChange(
   change: WatchedChange,
   troubled: ReadonlySet<string>,
+  alarms: RequestWatch['alarms'],
   sight: Sight,
 ): Steps<Survey> {
   const { reach, reports = { from: [], applied: appliedByDefault } } = change
@@ -114,6 +119,7 @@ export function* surveyChange(
       isNewcomer: yield* isNewcomer(replicas, { isShared, history }),
       healthyPeers: peersOf(replicas),
       isOverLimit: overLimit.has(key),
+      requests: alarms.get(key)?.get(change.changeId),
     })
     yield 0
   }

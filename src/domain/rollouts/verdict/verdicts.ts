@@ -5,13 +5,13 @@ import { maxOf } from '../../../base/lists.js'
 import type { Steps } from '../../../base/steps.js'
 import { countsAgainst, type History } from '../blame.js'
 import { unitForgottenAfterMs } from '../limits.js'
-import { serviceOf } from '../known-unit.js'
+import { serviceNameOf, serviceOf } from '../known-unit.js'
 import { withPlaces } from '../places.js'
 import { lastStepOf, type Reach } from '../reach.js'
 import { RequestWatch } from '../requests/request-watch.js'
 import type { Failure } from '../stage-evidence.js'
-import { standingsOf } from '../standing.js'
-import type { KnownUnit, Turn, TurnQuestion, Verdict, VerdictKind } from '../types.js'
+import { isReached, standingsOf } from '../standing.js'
+import type { KnownUnit, Turn, TurnQuestion, Verdict, VerdictKind, VerdictRow } from '../types.js'
 import { isOutweighed } from '../weight.js'
 import { decideNextSteps, isBlaming, isDecisive, verdictKinds } from './decide.js'
 import { noComparison } from './service-comparisons.js'
@@ -69,12 +69,21 @@ export class Verdicts {
   /** `changes` are in the order of their activation. */
   *update(changes: readonly WatchedChange[], sight: Sight): Steps<void> {
     yield* this.requests.observe(changes, sight)
+    const { alarms } = this.requests
     const troubled = yield* groupInSteps(sight.troubled, serviceOf)
-    yield* this.#track(troubled, changes, sight.nowMs)
-    const keys = new Set(troubled.keys())
+    const alarmed = yield* filterInSteps(alarms.size > 0 ? sight.units : [], (unit) =>
+      alarms.has(serviceOf(unit)),
+    )
+    const services = new Map([...(yield* groupInSteps(alarmed, serviceOf)), ...troubled])
+    yield* this.#track(services, changes, sight.nowMs)
+    const keys = new Set(services.keys())
+    const suspects = yield* this.#findSuspects(changes, troubled, sight)
+    const alarming = new Set([...alarms.values()].flatMap((own) => [...own.keys()]))
     const entries: (readonly [string, Entry])[] = []
-    for (const change of yield* this.#findSuspects(changes, troubled, sight)) {
-      const survey = yield* surveyChange(change, keys, sight)
+    for (const change of changes) {
+      if (change.reach.change.isEnd === true) continue
+      if (!suspects.has(change) && !alarming.has(change.changeId)) continue
+      const survey = yield* surveyChange(change, keys, alarms, sight)
       const protection = this.#protectionOf(survey)
       for (const [key, service] of survey.services)
         entries.push([key, { ...service, survey, protection }])
@@ -131,8 +140,8 @@ export class Verdicts {
     changes: readonly WatchedChange[],
     troubled: ReadonlyMap<string, readonly KnownUnit[]>,
     { units, history, nowMs }: Sight,
-  ): Steps<readonly WatchedChange[]> {
-    if (troubled.size === 0) return []
+  ): Steps<ReadonlySet<WatchedChange>> {
+    if (troubled.size === 0) return new Set()
     const running = yield* filterInSteps(
       units,
       (one) => one.presence === 'reporting' && !one.isReplaced,
@@ -158,7 +167,7 @@ export class Verdicts {
       }
       yield 0
     }
-    return changes.filter((change) => suspects.has(change) && change.reach.change.isEnd !== true)
+    return suspects
   }
 
   #protectionOf({ change, isSensitive, readers, services }: Survey): Entry['protection'] {
@@ -234,17 +243,10 @@ function* rule(survey: Survey, given: readonly Ranked[], sight: Sight): Steps<Ru
       isDisputed && isBlaming(one.kind) ? { ...one, kind: 'outweighed' } : one,
     )
     .sort((a, b) => verdictKinds.indexOf(a.kind) - verdictKinds.indexOf(b.kind))
-  const rows = findings.slice(0, rowsMax).map(({ kind, row, replicas: [one], canCompare }) => ({
-    service: one === undefined ? '' : (one.unit.readMode?.service ?? one.unit.person),
-    kind,
-    with: row.with,
-    without: row.without,
-    canCompare,
-  }))
   const others = new Set(findings.flatMap((one) => one.others))
   return {
     verdict: {
-      rows,
+      rows: findings.slice(0, rowsMax).map(verdictRowOf),
       isOfRollback: change.reach.change.rolledBackAt !== undefined,
       steps: decideNextSteps(findings.map(({ kind }) => kind)),
       suspects: [...others].filter((id) => id !== change.changeId),
@@ -256,15 +258,31 @@ function* rule(survey: Survey, given: readonly Ranked[], sight: Sight): Steps<Ru
   }
 }
 
+function verdictRowOf({ kind, row, replicas: [one], canCompare, requests }: Finding): VerdictRow {
+  return {
+    service: one === undefined ? '' : serviceNameOf(one.unit),
+    kind,
+    with: row.with,
+    without: row.without,
+    canCompare,
+    ...(requests && { requests }),
+  }
+}
+
 function failureIn({ failure }: Survey, blaming: readonly Ranked[]): Failure | null {
   if (blaming.length === 0) return null
-  const failed = blaming.flatMap(({ row }) => row.failed)
-  const healthy = blaming.reduce((sum, { row }) => sum + row.with.healthy, 0)
+  const failed = blaming.flatMap(({ row, replicas, requests }) =>
+    requests ? replicas.filter(isReached) : row.failed,
+  )
+  const healthy = blaming.reduce((sum, one) => sum + (one.requests ? 0 : one.row.with.healthy), 0)
   const restsOnSilence =
-    failure?.restsOnSilence === true && blaming.every(({ kind }) => kind !== 'confirmed')
+    failure?.restsOnSilence === true &&
+    blaming.every(({ kind, requests }) => kind !== 'confirmed' && !requests)
+  const requests = blaming.find((one) => one.requests)?.requests
   return {
     failed,
     reached: Math.max(failure?.reached ?? 0, failed.length + healthy),
     restsOnSilence,
+    ...(requests && { requests }),
   }
 }

@@ -176,6 +176,7 @@ function termsOf(
       applied: reports.applied,
       verdict: findings?.verdictOn(changeId),
       hold: findings?.holdOn(changeId),
+      requests: findings?.requestsOn(changeId),
       passesAt: findings?.passesAt(changeId),
       ...heard,
       ...stage,

@@ -56,6 +56,8 @@ export type Conclusion =
 export interface Situation extends Sight {
   readonly rulingOn: (changeId: Hex16) => Ruling | undefined
   readonly isSignalGood: (name: Id) => boolean
+  /** True while the requests of some service point to harm by this change. */
+  readonly isSuspect: (changeId: Hex16) => boolean
   /** True if units of the change have failed recently. Its recovery is then followed however late it comes. */
   readonly hasHarmed?: (changeId: Hex16) => boolean
 }
@@ -157,6 +159,8 @@ export class Conclusions {
     if (ruling?.failure) {
       const { failure } = ruling
       this.#good.delete(changeId)
+      if (failure.requests?.since !== undefined)
+        this.#harmedAt.set(changeId, failure.requests.since)
       return this.#isCertain(changeId, failure, nowMs) ? { kind: 'failure', failure } : null
     }
     if (isAnySilent) this.#silenceCountsAt.set(changeId, Infinity)
@@ -177,6 +181,8 @@ export class Conclusions {
     const found = yield* this.#stage(change, reporters, criteria, situation)
     const passes =
       typeof found === 'object' && found?.kind === 'tally' && found.tally.verdict === 'pass'
+    // A burst of errors keeps the stage's time, and only puts off its end.
+    if (passes && situation.isSuspect(changeId)) return null
     // Only a cure for every key outweighs the callers, or one service could take that protection from another.
     return passes && hasCallers && !(yield* isCure(reporters, terms.applied)) ? 'callers' : found
   }

@@ -20,6 +20,7 @@ import {
   type Verdict,
   firstHarmOf,
   firstOf,
+  requestCountsText,
   stragglerOf,
   type Failure,
 } from '../../../domain/rollouts/index.js'
@@ -202,6 +203,7 @@ export class UnitResponder {
       obstacleOf: (changeId) => this.#obstacleOf(changeId, nowMs),
       rulingOn: (changeId) => this.#verdicts.about(changeId),
       isSignalGood,
+      isSuspect: (changeId) => this.#verdicts.requests.isSuspect(changeId),
       hasHarmed: (changeId) => this.#harms.of(changeId) !== undefined,
     }
     yield* this.#verdicts.update(changes, situation)
@@ -324,7 +326,10 @@ export class UnitResponder {
     const nowMs = clock.wallMs()
     if (!triggers.includes(unitReportsTrigger) || nowMs >= until) return null
     if (clock.monotonicMs() < (this.#quietUntil.get(changeId) ?? 0)) return null
-    const why = `${failure.failed.length} of ${failure.reached} replicas with the change failed`
+    const { requests } = failure
+    const why = requests
+      ? requestCountsText(requests)
+      : `${failure.failed.length} of ${failure.reached} replicas with the change failed`
     const action = this.#closed.has(changeId) ? 'freeze' : 'rollback'
     if (mode === 'watch' || (action === 'freeze' && !mayFreeze)) {
       log.warn({ changeId, why, mode }, 'replicas have failed, and this node cannot act on it')
@@ -334,7 +339,7 @@ export class UnitResponder {
     return this.#once(changeId, action, () => {
       log.warn({ changeId, why, action }, 'a change is blamed')
       const times = {
-        from: Math.floor(Math.min(nowMs, firstHarmOf(failure.failed))),
+        from: Math.floor(Math.min(nowMs, firstHarmOf(failure.failed), requests?.since ?? nowMs)),
         to: Math.ceil(nowMs),
       }
       const stragglers = firstOf(failure.failed.flatMap((one) => stragglerOf(one) ?? []))

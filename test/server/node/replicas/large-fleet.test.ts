@@ -76,6 +76,7 @@ for (const [name, { expected, delivery, units: fields, rolledBackAt }] of Object
       troubled: units,
       outsideCauses: new Map(),
       isSignalGood: () => true,
+      isSuspect: () => false,
       history: { changes: [reach], revisionAt: counted((time) => Math.floor(time / 1000)) },
       reads: { get: () => person, services: () => [] },
     }
