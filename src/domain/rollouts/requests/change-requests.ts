@@ -7,8 +7,8 @@ import type { ServiceRequests } from './types.js'
 
 /** A shorter past says too little. */
 export const usualRequestsMin = 30
-/** With fewer requests in an interval, even a stage of ten minutes would miss that one in twenty fails. */
-export const requestsPerIntervalMin = 5
+/** With fewer requests in an interval, a stage of five minutes would often miss that one in twenty fails. */
+export const requestsPerIntervalMin = 20
 const intervalsKept = 90
 
 export interface Groups {

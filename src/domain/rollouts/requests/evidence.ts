@@ -4,8 +4,10 @@ import { meanDoublings, type Traffic } from './traffic.js'
 
 /** Replicas always differ, so twice the errors are no harm. These multiples are. */
 const times = { harmless: 2, harmful: [5, 20, 100] }
-/** A lower rate of errors counts as this one. So harm begins where about one request in 100 fails. */
-const usualRateMin = 0.003
+/** Errors come in clusters, so harm does not show in this share of the intervals. */
+const quietShare = 0.25
+/** A lower rate of errors counts as this one. So harm begins where about one request in 150 fails. */
+const usualRateMin = 0.002
 /** More than the doubling by which a bucket's bound can part two nearly equal durations. */
 const slowerTimes = 2.5
 /** The mean of fewer durations says nothing. */
@@ -16,7 +18,7 @@ const looksSlower = { byChance: 0.05, ifHarmed: 0.05 * evidenceMax }
 /** `logRatio` compares a harmful multiple with the harmless one. */
 function meanOverHarms(logRatio: (harmful: number) => number): number {
   const sum = times.harmful.reduce((all, one) => all + Math.exp(logRatio(one)), 0)
-  return sum / times.harmful.length
+  return quietShare + ((1 - quietShare) * sum) / times.harmful.length
 }
 
 /**

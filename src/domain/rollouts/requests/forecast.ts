@@ -1,13 +1,13 @@
 /** Says beforehand how soon a stage would notice errors. */
 import { requestsPerIntervalMin } from './change-requests.js'
 import { errorsAgainstOthers, errorsAgainstUsual, usualErrorRate } from './evidence.js'
-import { intervalMs, warmUpMs } from './replica-traffic.js'
+import { intervalMs, pastIntervals, warmUpMs } from './replica-traffic.js'
 import { evidenceMax, intervalsUntilSure } from './sequential-test.js'
-import { noTraffic, type Traffic } from './traffic.js'
+import { addTraffic, noTraffic } from './traffic.js'
 
 /** The forecast is for a service that is healthy now, and a change with which this share of the requests fails. */
 export const forecastErrorRate = 0.05
-const healthy: Traffic = { ...noTraffic, requests: 10_000, errors: 10 }
+const healthyErrorRate = 0.001
 
 /**
  * Takes the requests in a second of the two groups, and returns the usual time until the rollback. Without a second
@@ -20,7 +20,12 @@ export function msUntilNoticed(perSecond: {
   const requests = (perSecond.with * intervalMs) / 1000
   if (requests < requestsPerIntervalMin) return undefined
   const others = { ...noTraffic, requests: (perSecond.without * intervalMs) / 1000 }
-  const expected = requests * usualErrorRate(healthy)
+  const past = addTraffic(
+    noTraffic,
+    { ...noTraffic, requests, errors: requests * healthyErrorRate },
+    pastIntervals,
+  )
+  const expected = requests * usualErrorRate(past)
   const tests = [(errors: number): number => errorsAgainstUsual(errors, expected)]
   if (others.requests > 0)
     tests.push((errors) => errorsAgainstOthers({ ...noTraffic, requests, errors }, others))

@@ -7,7 +7,7 @@ export const intervalMs = 10_000
 /** A program is cold for this long after it has started or taken new values. Its requests are left out meanwhile. */
 export const warmUpMs = 20_000
 /** The past fades in about this many intervals. */
-const pastIntervals = 30
+export const pastIntervals = 30
 
 export class ReplicaTraffic {
   /** Its latest interval. Undefined if it was not warm throughout. */

@@ -1,0 +1,171 @@
+/** What a node concludes from requests. Each shop has run for five minutes, with 20 requests a second on each replica. */
+import t from 'tap'
+import { explainVerdict, Verdicts } from '../../../../src/domain/rollouts/index.js'
+import { SimulatedShop, type Behaviour, type Replica } from './simulated-shop.js'
+
+const broken: Behaviour = { errorRate: 0.3 }
+
+function openShop(replicas = 4, perSecond = 20) {
+  const harmful = new Set<string>()
+  const world = { fault: (_replica: Replica): Behaviour => ({}) }
+  const shop = new SimulatedShop({
+    seed: 1,
+    replicas,
+    perSecond,
+    behaviour: (replica) =>
+      [...harmful].some((id) => replica.changes.has(id)) ? broken : world.fault(replica),
+  })
+  shop.run(300)
+  const bad = (...given: Parameters<SimulatedShop['change']>): string => {
+    const changeId = shop.change(...given)
+    harmful.add(changeId)
+    return changeId
+  }
+  const kindOf = (changeId: string): string =>
+    shop.rulingOn(changeId)?.verdict.rows[0]?.kind ?? 'none'
+  return { shop, world, bad, kindOf }
+}
+
+await t.test('the verdict quotes the counts of both groups', async (t) => {
+  const { shop, bad } = openShop()
+  const changeId = bad([0])
+  t.equal(shop.run(20), undefined)
+  t.equal(shop.requestsOn(changeId)?.finding, 'warming-up')
+  t.equal(shop.run(60), changeId)
+  const { verdict, failure } = shop.rulingOn(changeId) ?? {}
+  t.strictSame(
+    failure?.failed.map(({ unit }) => unit.unit),
+    ['shop-0'],
+  )
+  t.match(verdict && explainVerdict(verdict, () => true), [
+    /^More requests fail .* The detectors ask for its rollback\. Counts: with the change, \d+ of \d+ requests failed \([23]\d %\); without it, .*; before it, /,
+  ])
+})
+
+await t.test('a change that all have is named, with the others that could be it', async (t) => {
+  const { shop, bad, kindOf } = openShop()
+  const first = bad('all')
+  const second = shop.change('all')
+  t.equal(shop.run(120), undefined)
+  t.strictSame([first, second].map(kindOf), ['untested', 'untested'])
+  t.strictSame(shop.rulingOn(first)?.verdict.suspects, [second])
+  t.match(shop.rulingOn(first)?.verdict.rows, [{ requests: { finding: 'raised' } }])
+})
+
+await t.test('an outage of all replicas holds the stage only while it lasts', async (t) => {
+  const { shop, world, kindOf } = openShop()
+  const changeId = shop.change([0])
+  world.fault = () => broken
+  t.equal(shop.run(120), undefined)
+  t.equal(kindOf(changeId), 'alike')
+  t.ok(shop.verdicts.requests.isSuspect(changeId))
+  world.fault = () => ({})
+  t.equal(shop.run(50), undefined)
+  t.equal(kindOf(changeId), 'none')
+  t.notOk(shop.verdicts.requests.isSuspect(changeId))
+})
+
+await t.test('a bad host is not held against a change when an outage follows', async (t) => {
+  for (const isLastStage of [false, true]) {
+    const { shop, world } = openShop()
+    world.fault = ({ number }) => (number === 0 ? { errorRate: 0.05 } : {})
+    shop.run(900)
+    const changeId = shop.change([0])
+    t.equal(shop.run(200), undefined)
+    if (isLastStage) shop.beginLastStage(changeId)
+    world.fault = () => ({ errorRate: 0.8 })
+    t.equal(shop.run(200), undefined)
+  }
+})
+
+await t.test('requests never undo a switch or an emergency', async (t) => {
+  const { shop, bad, kindOf } = openShop()
+  const changeId = bad([0], { isUrgent: true })
+  t.equal(shop.run(200), undefined)
+  t.equal(kindOf(changeId), 'protected')
+})
+
+await t.test('of two changes on one replica, only the harmful later one is undone', async (t) => {
+  for (const seconds of [0, 25, 120]) {
+    const { shop, bad, kindOf } = openShop()
+    const everywhere = shop.change('all')
+    const innocent = shop.change([0])
+    shop.run(seconds)
+    const changeId = bad([0])
+    t.equal(shop.run(120), changeId)
+    t.strictSame([everywhere, innocent].map(kindOf), ['none', 'none'])
+    shop.rollBack(changeId)
+    t.equal(shop.run(300), undefined)
+  }
+})
+
+await t.test('a later change does not hide the harm of an earlier one', async (t) => {
+  const { shop, bad } = openShop()
+  const changeId = bad([0])
+  shop.run(5)
+  shop.change('all')
+  t.equal(shop.run(120), changeId)
+})
+
+await t.test('the harm of an undone change does not become usual', async (t) => {
+  const { shop, world, bad } = openShop()
+  const first = bad([0], { isUrgent: true })
+  shop.run(300)
+  shop.rollBack(first)
+  shop.run(10)
+  const second = shop.change([0])
+  world.fault = ({ changes }) => (changes.has(second) ? { errorRate: 0.1 } : {})
+  t.equal(shop.run(120), second)
+})
+
+await t.test('one replica decides only where its failure would', async (t) => {
+  const tenOfTwenty = [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]
+  for (const [liars, isUndone] of [
+    [1, false],
+    [2, true],
+  ] as const) {
+    const { shop, world } = openShop(20, 5)
+    const changeId = shop.change(tenOfTwenty)
+    world.fault = ({ number }) => (number < liars ? { errorRate: 1, slower: 50, busier: 20 } : {})
+    t.equal(shop.run(120), isUndone ? changeId : undefined)
+  }
+})
+
+await t.test('a replica without the change cannot let a harmful stage pass', async (t) => {
+  const { shop, world, bad } = openShop()
+  const changeId = bad([0])
+  world.fault = ({ number }) => (number === 1 ? { errorRate: 1, busier: 20 } : {})
+  shop.run(120)
+  t.ok(shop.verdicts.requests.isSuspect(changeId))
+})
+
+await t.test('too little traffic is said, and holds no stage', async (t) => {
+  for (const [perSecond, finding] of [
+    [0.2, 'too-few'],
+    [5, 'no-harm'],
+  ] as const) {
+    const { shop } = openShop(4, perSecond)
+    const changeId = shop.change([0])
+    shop.run(120)
+    t.equal(shop.requestsOn(changeId)?.finding, finding)
+    t.notOk(shop.verdicts.requests.isSuspect(changeId))
+  }
+})
+
+await t.test('a node that has restarted compares with the other replicas', async (t) => {
+  const { shop, bad } = openShop()
+  const changeId = bad([0])
+  shop.run(10)
+  shop.verdicts = new Verdicts()
+  t.equal(shop.run(120), changeId)
+})
+
+await t.test('a node that knows no past raises no alarm about usual errors', async (t) => {
+  const { shop, world, kindOf } = openShop()
+  world.fault = () => broken
+  const changeId = shop.change('all')
+  shop.verdicts = new Verdicts()
+  shop.run(120)
+  t.equal(kindOf(changeId), 'none')
+  t.equal(shop.requestsOn(changeId)?.finding, 'too-few')
+})
