@@ -14,7 +14,8 @@ import {
 } from './decide.js'
 import { ServiceComparisons, type Candidate } from './service-comparisons.js'
 import type { ServiceSurvey, Sight, Survey } from './survey.js'
-import { countAfterRollback, hadRunWell, type Row } from './table.js'
+import { hadRunWell } from './health.js'
+import { countAfterRollback, type Row } from './table.js'
 
 /** One change, as one service has it. */
 export interface Entry extends ServiceSurvey, Pick<Context, 'protection'> {

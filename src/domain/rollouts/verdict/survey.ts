@@ -21,7 +21,8 @@ import { standingsOf, type Standing } from '../standing.js'
 import type { KnownUnit, RollbackObstacle } from '../types.js'
 import type { Register } from '../weight.js'
 import type { Context } from './decide.js'
-import { countRow, isHealthyWith, isNewcomer, type Row } from './table.js'
+import { isHealthyWith } from './health.js'
+import { countRow, isNewcomer, type Row } from './table.js'
 
 export interface WatchedChange {
   readonly changeId: Hex16

@@ -4,34 +4,31 @@
  */
 import type { Ms } from '../../../core/approval/index.js'
 import { filterInSteps } from '../../../base/lists-in-steps.js'
-import { minOf } from '../../../base/lists.js'
 import type { Steps } from '../../../base/steps.js'
 import {
-  endedRunsOf,
-  failedWithOf,
   firstHarmOf,
   harmedAtOf,
-  hasRunWell,
   isControl,
-  isDown,
   isFailing,
   isLost,
   togetherMs,
   triedRevisionsOf,
   troubleOf,
 } from '../accidents.js'
-import { countsAgainst, suspectsOf, type History } from '../blame.js'
+import { countsAgainst, type History } from '../blame.js'
 import { isAwaitingTurn, isTakingTurn } from '../known-unit.js'
-import { provenMs } from '../services.js'
 import type { Standing } from '../standing.js'
-import type { Counts, KnownUnit } from '../types.js'
+import type { Counts } from '../types.js'
+import { findHarm, type Harm } from './harm.js'
+import {
+  isHealthyWith,
+  isLasting,
+  isRunning,
+  isUnhealthy,
+  keepsCrashing,
+  ranWithout,
+} from './health.js'
 
-/** A failure this soon after a replica took the change is no coincidence. */
-const atOnceMs = 500
-/** A restart or a failover of something that the replicas call is usually over by then. */
-const lastingMs = 60_000
-/** Two crashes may be two accidents. */
-const relapsesMin = 2
 /** In a large fleet, some replica is always failing. */
 export const unwellShareMax = 1 / 10
 
@@ -44,11 +41,7 @@ export interface Row {
   readonly harmedAt: Ms
   /** True if nothing else has reached one of them between the change and its failure. */
   readonly isLatest: boolean
-  /**
-   * What the rollout itself shows: a replica refuses the change, or fails with it while others do not. `remaining` means
-   * only that a later change was undone in vain.
-   */
-  readonly harm: 'refused' | 'at once' | 'later' | 'remaining' | 'none'
+  readonly harm: Harm
   /** True if replicas that did not have the change began to fail at about the same time. */
   readonly hasCommonCause: boolean
   /** The replicas that had been running, and have failed with the change for a minute. */
@@ -90,7 +83,7 @@ export function* countRow(service: readonly Standing[], moment: Moment): Steps<R
     failed,
     harmedAt,
     isLatest: suspected.length > 0,
-    harm: yield* findHarm({ service, suspected, hasControls: controls.length > 0 }, moment),
+    harm: yield* findHarm({ ...moment, service, suspected, hasControls: controls.length > 0 }),
     hasCommonCause: unwell.length > controls.length * unwellShareMax,
     lasting: lasting.length,
     hasRunWithout: failed.some(ranWithout),
@@ -145,107 +138,6 @@ function count(replicas: readonly Standing[], isHealthy = isRunning): Counts {
 function hasChange({ at, state, unit }: Standing): boolean {
   if (at === undefined || state === 'heir' || isAwaitingTurn(unit, at)) return false
   return unit.revision >= at || unit.revision === 0 || isTakingTurn(unit)
-}
-
-const isUnhealthy = (one: Standing): boolean => isFailing(one.unit) || keepsCrashing(one)
-
-function isRunning(one: Standing): boolean {
-  const { presence, revision, isSettling } = one.unit
-  return presence === 'reporting' && revision > 0 && !isSettling && !isUnhealthy(one)
-}
-
-export const isHealthyWith = (one: Standing): boolean => one.state === 'applied' && isRunning(one)
-
-interface Suspicion {
-  readonly service: readonly Standing[]
-  /** The replicas whose problem came after the change. */
-  readonly suspected: readonly Standing[]
-  readonly hasControls: boolean
-}
-
-function* findHarm(
-  { service, suspected, hasControls }: Suspicion,
-  { history, isLastStage }: Moment,
-): Steps<Row['harm']> {
-  if (suspected.length === 0) return 'none'
-  const isProven = hadRunWell(service, firstHarmOf(suspected))
-  // A replica that refuses the change is itself well without it.
-  const refuses = ({ at = 0, unit }: Standing): boolean =>
-    !isDown(unit) && (hasControls || !isProven || history.revisionAt(unit.startedAt) < at)
-  if ((yield* filterInSteps(suspected, refuses)).length > 0) return 'refused'
-  if (!hasControls && suspected.some(failsLate)) return 'none'
-
-  const { length: well } = service.filter(
-    (one) =>
-      isLastStage && (isHealthyWith(one) || (isTakingTurn(one.unit) && !isFailing(one.unit))),
-  )
-  const harmed = yield* filterInSteps(suspected, (one) => {
-    // That undoing a later change has not helped says nothing against one that has run well.
-    if (isProven && suspectsOf(one.unit, history).length > 0) return false
-    if (one.unit.comparison?.changeId !== undefined) return false
-    // Some programs take a change by a restart, so the first ones to run it need not have run before.
-    if (!hasControls && !hasTakenIt(one) && (isProven || !ranWithout(one))) return false
-    // In the last stage, healthy replicas outweigh one that vanishes or is new, and fewer that fail late.
-    if (well === 0) return true
-    return !isLost(one.unit) && (failsLate(one) ? suspected.length > well : hasTakenIt(one))
-  })
-  if (harmed.length === 0) return 'none'
-  if (!hasControls && harmed.slice(0, 1).some(({ unit }) => suspectsOf(unit, history).length > 0))
-    return 'remaining'
-  const isAtOnce = suspected.some(({ unit }) => (unit.trouble?.healthyMs ?? 0) < atOnceMs)
-  return isAtOnce && !isProven ? 'at once' : 'later'
-}
-
-/** A replica with a leak looks well for minutes between its crashes. */
-function keepsCrashing({ at = Infinity, unit }: Standing): boolean {
-  const { first, relapses = 0 } = unit.follows ?? {}
-  return (
-    relapses >= relapsesMin && (first?.revision ?? 0) >= at && first?.revision === unit.revision
-  )
-}
-
-const failsLate = ({ at = Infinity, unit }: Standing): boolean =>
-  hasRunWell(unit) && failedWithOf(unit) >= at
-
-const ranWithout = ({ at = 0, unit }: Standing): boolean =>
-  (troubleOf(unit)?.earliestRevision ?? 0) < at
-
-/** True if the replica had run other values before. One that dies of a change may never say that it got it. */
-function hasTakenIt({ at = 0, unit }: Standing): boolean {
-  const revision = failedWithOf(unit)
-  return troubleOf(unit)?.hasTakenChange === true || (revision > 0 && revision < at)
-}
-
-function isLasting(one: Standing, nowMs: Ms): boolean {
-  const { unit } = one
-  if (keepsCrashing(one)) return true
-  if (isControl(one) || !isFailing(unit) || isLost(unit)) return false
-  if (!failsLate(one) && !hasTakenIt(one)) return false
-  // A replica that has been started again may be well, so only the time up to its last crash counts.
-  const last = unit.trouble ?? unit.follows ?? endedRunsOf(unit).at(-1)?.trouble
-  const isStillDown = isDown(unit) && !unit.isReplaced && unit.problem?.kind !== 'died'
-  const lastMs = isStillDown ? nowMs : Math.max(last?.lastAt ?? 0, unit.problem?.since ?? 0)
-  return lastMs - harmedAtOf(unit) >= lastingMs
-}
-
-/** True if one of these replicas, also one that is gone, had run the change well by that time. */
-export function hadRunWell(replicas: readonly Standing[], atMs: Ms): boolean {
-  const firstAt = minOf(replicas.map(({ at = Infinity }) => at))
-  return replicas.some((one) => {
-    const { at = Infinity, unit } = one
-    if (isHealthyWith(one) && unit.revisionSince + provenMs <= atMs) return true
-    return [unit, ...endedRunsOf(unit)].some(
-      (run) =>
-        failsLate({ ...one, unit: run }) ||
-        (failedWithOf(run) >= at && provenRevisionOf(run) >= firstAt),
-    )
-  })
-}
-
-/** A node that has not listened for long knows only `wellRevision`. */
-function provenRevisionOf(unit: KnownUnit): number {
-  const { provenRevision = 0, wellRevision = 0 } = troubleOf(unit) ?? {}
-  return Math.max(provenRevision, wellRevision)
 }
 
 /**
