@@ -50,7 +50,7 @@ const allowed = {
   ...Object.fromEntries(tasks.map((folder) => [folder, { node: 'any' }])),
   'tasks/provisioning': { npm: ['@peculiar/x509', 'reflect-metadata'], node: 'any' },
 
-  daemons: { npm: ['fastify', 'prom-client', 'ajv', '@modelcontextprotocol/server'], node: 'any' },
+  daemons: { npm: ['fastify', 'prom-client', 'ajv', '@modelcontextprotocol/server', '@prometheus-io/lezer-promql'], node: 'any' },
   web: { types: ['server', 'daemons'], npm: ['preact', 'uplot', '@noble/hashes'] },
   cli: { npm: ['commander', 'yaml', 'string-width', 'uqr'], node: 'any' },
 }
@@ -77,7 +77,7 @@ const inner = Object.entries({
   'server/api': ['access', 'admin', 'grpc', 'http', 'reading', 'invitations', 'login', 'maintenance', 'reports', 'trials'],
   tasks: ['pull-requests/forge', 'provisioning/launcher'],
   daemons: ['edge', 'file-agent', 'kubernetes/admission', 'kubernetes/apply', 'made-up', 'mcp', 'witness', 'exec', 'trial',
-    'check', 'runner', 'sandbox', 'local-port', 'ofrep'],
+    'check', 'runner', 'sandbox', 'local-port', 'ofrep', 'scrape'],
 }).flatMap(([parent, names]) => names.map((name) => `${parent}/${name}`))
 
 const innerDoors = [

@@ -10,6 +10,7 @@ import {
   checkMsMax,
   findInheritedDescriptors,
   parseHealthUrl,
+  parseMetricsSource,
   parseServeAddress,
   runProgram,
   shellWords,
@@ -51,6 +52,7 @@ interface Options extends ReaderOptions {
   readonly onChange: string
   readonly stopTimeout: string
   readonly health?: string
+  readonly metrics?: string
   readonly ready?: string
   readonly startTimeout?: string
   readonly spread?: string
@@ -64,7 +66,7 @@ interface Options extends ReaderOptions {
   readonly cache?: string | undefined
 }
 
-const forServices = ['onChange', 'health', 'ready', 'spread', 'trial', 'check', 'recheck']
+const forServices = ['onChange', 'health', 'metrics', 'ready', 'spread', 'trial', 'check', 'recheck']
 
 export function define(command: Command, open: OpenSession): void {
   addReaderOptions(command)
@@ -99,6 +101,7 @@ export function define(command: Command, open: OpenSession): void {
       `${usualStopMs / 1000}s`,
     )
     .option('--health <check>', 'URL or shell command that succeeds while the program is healthy')
+    .option('--metrics <source>', 'URL or name of the metric that counts its requests, or off (default: the usual ones, beside --health)')
     .option(
       '--start-timeout <time>',
       'time to become healthy (default: 5m; 30s or more at a restart)',
@@ -181,6 +184,7 @@ export function define(command: Command, open: OpenSession): void {
         inherited: environment.variables,
         workingDirectory: environment.workingDirectory,
       }
+      const metrics = options.metrics === undefined ? undefined : parseMetricsSource('--metrics', options.metrics, described.health)
       const cache =
         options.cache ??
         (joined &&
@@ -196,6 +200,7 @@ export function define(command: Command, open: OpenSession): void {
         const ending = await runProgram({
           ...described,
           descriptors,
+          metrics,
           onChange: dev && serveAt ? 'none' : actionOf(options),
           stopMs: parseTime(options.stopTimeout),
           spreadMs: parseTimer(options.spread),

@@ -56,6 +56,7 @@ export class UnitSource {
   readonly #stop = new AbortController()
   /** Aborts when the follower first knows whether the values are fresh. */
   readonly #answered = new AbortController()
+  #program: Program | undefined
   #following: Promise<void> = Promise.resolve()
   #isKeyRefused = false
   #isLearning = false
@@ -121,6 +122,7 @@ export class UnitSource {
 
   /** Rejects, and closes, if the program can take no values and the unit does not wait for its first ones. */
   async start(program: Program): Promise<void> {
+    this.#program = program
     try {
       const isCutOff = await this.#isCutOff()
       const { target, obstacle } = await this.unit.start(program, { isCutOff })
@@ -267,6 +269,7 @@ export class UnitSource {
       health: health && { ask: health },
       ...(healthChanged && { healthChanged }),
       skipped: () => this.#feed.follower.skipped,
+      requests: () => this.#program?.requests?.(),
       hide: async (why) => (await secrets?.hiddenIn(why)) ?? why,
       refused: (error) => {
         if (!this.#isKeyRefused) listener.problem(error)

@@ -14,6 +14,7 @@ import {
   type ReportDetails,
   type ReportedAttempt,
   type ReportedTurn,
+  type RequestCounts,
   type UnitProblem,
   type UnitReport,
 } from '../../core/approval/index.js'
@@ -53,6 +54,8 @@ export interface ReporterOptions {
   readonly healthChanged?: () => void
   /** Returns the changes that the unit lacks because it cannot verify them. */
   readonly skipped?: () => readonly { readonly revision: number }[] | undefined
+  /** Returns the latest counts. They go with each report, and cause none. */
+  readonly requests?: (() => RequestCounts | undefined) | undefined
   /** Removes secrets from a reason. */
   readonly hide: (why: string) => Promise<string>
   /** Called when reports begin to be refused, and not when they only get no answer. */
@@ -351,6 +354,7 @@ export class Reporter {
       isOnlyWritten: ifTrue(this.#isOnlyWritten),
       driftedAt: this.#driftedAt === undefined ? undefined : this.#dates.timeAt(this.#driftedAt),
       unready: this.#unready === null ? undefined : reasonOf(this.#unready),
+      requests: this.#options.requests?.(),
     })
   }
 

@@ -1,5 +1,6 @@
 /** The process under `exec`, as the program of its unit: starts it, restarts it, and says how it does. */
 import { setTimeout as delay } from 'node:timers/promises'
+import type { RequestCounts } from '../../core/approval/index.js'
 import type { HostPort } from '../../base/address.js'
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
@@ -19,6 +20,7 @@ import {
 } from '../../client/replica/index.js'
 import { askHealth, Health, type HealthCheck } from '../health.js'
 import type { LocalPort } from '../local-port/index.js'
+import { scraperOf, type MetricsSource, type Scraper } from '../scrape/index.js'
 import { isSameEnvironment, type Environment, type Environments } from './environments.js'
 import { expectsMoreValues, selectionWaitMsMax } from './first-start.js'
 import { Program, type Ending, type Launch } from './program.js'
@@ -40,6 +42,7 @@ export interface SupervisorOptions extends Launch {
   /** Serves the program its values. What has got there has reached the program, unless it takes a restart. */
   readonly port?: LocalPort | undefined
   readonly health: HealthCheck | undefined
+  readonly metrics?: MetricsSource | undefined
   /** Where readiness probes are answered. */
   readonly readyAt: HostPort | undefined
   readonly startMs: number | undefined
@@ -95,6 +98,7 @@ export class Supervisor implements UnitProgram {
   /** How the program before this one ended, and how long it had run. */
   #former: { readonly ending: Ending; readonly ranMs: number } | undefined
   readonly #health: Health
+  readonly #scraper: Scraper | undefined
   /** Set while it stops the program, or waits before the first start. */
   #busy: Promise<void> | undefined
   #selection: { untilMs?: number; isOver?: boolean } = {}
@@ -115,6 +119,7 @@ export class Supervisor implements UnitProgram {
     this.#source = source
     this.#environments = environments
     this.#health = new Health(options.startMs)
+    this.#scraper = source.reporter && scraperOf({ ...options, warn: options.note })
   }
 
   async run(): Promise<Ending> {
@@ -244,6 +249,10 @@ export class Supervisor implements UnitProgram {
     if (this.#run === undefined || this.#busy !== undefined) return 'idle'
     const { state } = this.#run
     return state === 'starting' && this.#health.startedInMs === undefined ? 'unready' : state
+  }
+
+  requests(): RequestCounts | undefined {
+    return this.#scraper?.counts
   }
 
   delays(): { readonly delayMs: number; readonly spreadMs: number } {
@@ -394,8 +403,9 @@ export class Supervisor implements UnitProgram {
 
   async #watchHealth(run: Run): Promise<void> {
     const { health: check, note } = this.#options
+    const ask = check && (() => askHealth(check, Object.fromEntries(run.environment), 'ignore'))
     const verdicts = this.#health.watch({
-      ask: check && (() => askHealth(check, Object.fromEntries(run.environment), 'ignore')),
+      ask: ask && (this.#scraper?.beside(ask) ?? ask),
       revision: () => run.revision,
       signal: run.over.signal,
       setUnready: (failure) => this.#source.reporter?.setUnready(failure),

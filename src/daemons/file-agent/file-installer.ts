@@ -1,7 +1,7 @@
 /** The service of a file agent, as the program of its unit: checks files, installs them, and probes the service. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { limits } from '../../core/approval/index.js'
+import { limits, type RequestCounts } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { steadyNow } from '../../base/steady-time.js'
 import { prefixesIn, type Range } from '../../base/prefixes.js'
@@ -29,6 +29,7 @@ import {
   type Values,
 } from '../../client/replica/index.js'
 import { askHealth } from '../health.js'
+import { scraperOf, type Scraper } from '../scrape/index.js'
 import { DriftWatch } from './drift-watch.js'
 import { FileCheck } from './file-check.js'
 import { createReporter, type Installer, type InstallerOptions } from './installer.js'
@@ -59,6 +60,7 @@ export class FileInstaller implements Installer, Program {
   readonly #unit: Unit
   readonly #check: FileCheck
   readonly #watch: ServiceWatch
+  readonly #scraper: Scraper | undefined
   readonly #drift: DriftWatch
   readonly #proof: LoadProof
   #isInstalled = false
@@ -83,6 +85,7 @@ export class FileInstaller implements Installer, Program {
       reads: readsOf(plan),
       readMode: readModeOf(plan),
       secrets: () => this.#secrets,
+      requests: () => this.requests(),
     }))
     this.#drift = new DriftWatch({
       files: plan.files,
@@ -117,8 +120,10 @@ export class FileInstaller implements Installer, Program {
     }))
     const health = isOnce || reporter === undefined ? undefined : plan.health
     const { revision = 0 } = record.running?.values ?? {}
+    this.#scraper = scraperOf({ health, metrics: plan.metrics, warn })
     this.#watch = new ServiceWatch({
       ask: health && (() => askHealth(health, variables)),
+      scraper: this.#scraper,
       revision,
       startMs: plan.startMs,
       setUnready: (failure) => {
@@ -227,6 +232,10 @@ export class FileInstaller implements Installer, Program {
     if (this.#options.isOnce) return
     this.#retry = new AbortController()
     this.#retried = this.#keepTrying(values, this.#retry.signal)
+  }
+
+  requests(): RequestCounts | undefined {
+    return this.#scraper?.counts
   }
 
   health(): Health {

@@ -1,5 +1,5 @@
 /** What the installers of files and of releases share. */
-import { limits, type Reader, type ReadMode } from '../../core/approval/index.js'
+import { limits, type Reader, type ReadMode, type RequestCounts } from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, ReadAs } from '../../client/api/index.js'
 import { Reporter, withoutSecrets, type Snapshot } from '../../client/replica/index.js'
@@ -60,6 +60,7 @@ interface Reported {
   /** Default: it demands nothing of single values, as for a release. */
   readonly readMode?: ReadMode
   readonly secrets?: () => readonly string[]
+  readonly requests?: () => RequestCounts | undefined
   /** If given, the reporter runs the plan's health check, which counts only while this holds. */
   readonly isRunning?: () => boolean
 }
@@ -80,6 +81,7 @@ export function createReporter(
     reads,
     readMode = { kind: 'files', hasIdentity: false },
     secrets = () => [],
+    requests,
     isRunning,
   }: Reported,
 ): Reporter | undefined {
@@ -92,6 +94,7 @@ export function createReporter(
     isOnce,
     reads,
     readMode,
+    requests,
     refused: warn,
     skipped: () => memory.skipped,
     everyMs: isOnce ? limits.reportEveryMsMax : undefined,

@@ -19,6 +19,7 @@ import {
 } from '../../domain/formats/index.js'
 import { parseTime } from '../../base/time-text.js'
 import { parseHealthUrl, type HealthCheck } from '../health.js'
+import { parseMetricsSource, type MetricsSource } from '../scrape/index.js'
 import type { TimedCommand } from '../run-command.js'
 import { checkPrefixes } from '../../domain/formats/settings/several-prefixes.js'
 import { escapeNames } from './escape-names.js'
@@ -39,6 +40,7 @@ export interface Plan {
   readonly reload?: Reload
   /** The command or URL that says whether the service is healthy. Its result goes into the agent's reports. */
   readonly health?: HealthCheck
+  readonly metrics?: MetricsSource
   readonly loaded?: StampQuery
   /** Only an agent that installs files has it. Without it, `{{ stamp }}` renders a blank stamp. */
   readonly stampKey?: Uint8Array
@@ -408,7 +410,7 @@ function applicationOf(
 function runningOf(
   fields: Fields,
   how: Pick<Reload, 'folder' | 'timeoutMs'>,
-): Pick<Plan, 'reload' | 'health' | 'loaded' | 'startMs' | 'revertAfterMs'> {
+): Pick<Plan, 'reload' | 'health' | 'metrics' | 'loaded' | 'startMs' | 'revertAfterMs'> {
   const commandOf = (name: string, example: string): Reload | undefined => {
     if (typeof fields.any(name) === 'string') throw notAList(fields, name, example)
     const [program, ...parameters] = wordsOf(fields, name)
@@ -425,6 +427,8 @@ function runningOf(
     'health',
     '[pg_isready, -q], [sh, -c, "COMMAND"], or a URL such as http://127.0.0.1:8080/healthz',
   )
+  const source = fields.textOrNone('metrics')
+  const metrics = source === undefined ? undefined : parseMetricsSource('metrics', source, health)
   const startTimeout = fields.textOrNone('startTimeout')
   if (startTimeout !== undefined && health === undefined) {
     throw badInput('startTimeout needs health.', 'Add a health check, or leave startTimeout out.')
@@ -440,7 +444,7 @@ function runningOf(
   ) {
     throw badInput(`revertAfter must be between ${revertAfterMsMin} ms and 24 days.`)
   }
-  return definedFields({ reload, health, loaded, startMs, revertAfterMs })
+  return definedFields({ reload, health, metrics, loaded, startMs, revertAfterMs })
 }
 
 const parallelMax = 64

@@ -1,10 +1,12 @@
 /** Says which revision the agent's service runs with. New files count only once it is healthy with them. */
 import type { DatedProblem, Health as UnitHealth } from '../../client/replica/index.js'
 import { Health } from '../health.js'
+import type { Scraper } from '../scrape/index.js'
 
 interface Options {
   /** Without a health check, the service has taken its files when the reload has ended. */
   readonly ask: (() => Promise<string | null>) | undefined
+  readonly scraper?: Scraper | undefined
   /** The revision of the files that the agent has found at its start, or 0. */
   readonly revision: number
   readonly startMs: number | undefined
@@ -88,7 +90,8 @@ export class ServiceWatch {
   }
 
   async #watch(): Promise<void> {
-    const { ask, warn, setUnready } = this.#options
+    const { ask: check, scraper, warn, setUnready } = this.#options
+    const ask = check && (scraper?.beside(check) ?? check)
     const { signal } = (this.#watching = new AbortController())
     const revision = (): number => this.#revision
     this.#isStarting = true
