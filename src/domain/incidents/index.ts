@@ -16,7 +16,8 @@ export {
 } from './signal-alert.js'
 export { HarmRecord } from './harm-record.js'
 export { compareSides, type Comparison } from './compare-sides.js'
-export { UnitComparison, type Round, type UnitsVerdict } from './unit-comparison.js'
+export { UnitComparison, type UnitsVerdict } from './unit-comparison.js'
+export type { Round } from './usual-values.js'
 
 export {
   chooseAction,

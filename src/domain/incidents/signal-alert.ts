@@ -172,6 +172,8 @@ export class SourceWatch {
 export interface ComparedSource {
   readonly id: string
   readonly found: UnitsVerdict
+  /** True if it has the data for a verdict, even if that is not due yet. */
+  readonly isComparing: boolean
 }
 
 /**
@@ -184,7 +186,7 @@ export function unitsAlertOf(
   signal: { readonly unit: string; readonly critical: boolean },
   nowMs: number,
 ): SignalAlert | null {
-  const able = sources.filter(({ found }) => found.verdict !== 'no data')
+  const able = sources.filter(({ found, isComparing }) => isComparing || found.verdict === 'silent')
   const bad = able.filter(
     ({ found: { verdict } }) => verdict === 'worse' || (verdict === 'silent' && signal.critical),
   )

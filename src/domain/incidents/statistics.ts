@@ -55,6 +55,11 @@ export function medianOf(values: readonly number[]): number {
   return quantile(Float64Array.from(values).sort(), 0.5)
 }
 
+/** The list must not be empty. */
+export function meanOf(values: readonly number[]): number {
+  return sumOf(values) / values.length
+}
+
 /** Estimates how much higher `second` is: the median of all pairwise differences (Hodges and Lehmann 1963). */
 export function shiftBetween(first: readonly number[], second: readonly number[]): number {
   const differences = new Float64Array(first.length * second.length)

@@ -1,205 +1,153 @@
 /**
- * Tests whether a signal is worse in the units (processes or hosts) that have a change than in the others. Units always
- * differ, and all move with the load. So the test takes the gap between the two groups in each interval, and compares
- * it with the gap between the same units before the change.
+ * Tests whether a metric is worse in the replicas that have a change. They must be worse than in their own past, which
+ * excuses a host that was already bad, and worse than the other replicas, which excuses an outage that all share.
  */
-import {
-  isUnusual,
-  mannWhitney,
-  medianOf,
-  shiftBetween,
-  usualRange,
-  worsening,
-  type Direction,
-  type UsualRange,
-} from './statistics.js'
+import { evidenceMax, SequentialTest, warmUpMs } from '../rollouts/index.js'
+import { meanOf, medianOf } from './statistics.js'
+import { UsualValues, type Deviation, type Round, type Split } from './usual-values.js'
 
-/** The value of each unit in one interval. */
-export interface Round {
-  readonly at: number
-  readonly values: ReadonlyMap<string, number>
-}
-
-interface Split {
-  readonly direction: Direction
-  /** Returns whether a unit has the change. Undefined means unknown, and the unit is then ignored. */
-  readonly has: (unit: string) => boolean | undefined
-  /** The rounds from before any unit had the change. */
-  readonly before: readonly Round[]
+interface Pace {
+  readonly intervalMs: number
+  /** The time over which each value is averaged, if that is known. */
+  readonly windowMs?: number | undefined
 }
 
 export interface UnitsVerdict {
-  /** `silent` means that the units with the change have stopped reporting while the others still report. */
+  /** `silent` means that the replicas with the change have stopped reporting while most others still report. */
   readonly verdict: 'worse' | 'silent' | 'no difference' | 'no data'
-  /** The number of units that reported recently. */
+  /** The number of replicas that reported recently. */
   readonly units: { readonly with: number; readonly without: number }
-  /** The number of intervals since the start of the stage in which both groups reported. */
+  /** The number of intervals since the start of the stage in which both groups were compared. */
   readonly rounds: number
-  /** How much the units with the change have risen relative to the other units. */
+  /** How much the replicas with the change have risen relative to the others. */
   readonly shift: number
-  /** The baseline value of one unit. */
+  /** The baseline value of one replica. */
   readonly usual: number
-  /** The p-value of the difference. It is 1 if the difference is too small or there is too little data. */
+  /** An upper bound for the chance of this much evidence if the change is harmless. */
   readonly p: number
-  /** The start of the current run of unusual intervals. Null unless the verdict is bad. */
+  /** The first of the recent bad samples. Null unless the verdict is bad. */
   readonly worseSince: number | null
 }
 
-/** The false alarm rate of a whole stage, however long it lasts and however often it is tested. */
-const chanceMax = 0.01
-/** Intervals needed for a first verdict. Fewer give false alarms; more delay the rollback. */
-const verdictIntervalsMin = 3
-/** Intervals from before the change that the baseline needs. */
-const baselineIntervalsMin = 20
-/** Only this many recent intervals are compared, so that hours of good data do not hide a late fault. */
-const roundsCompared = 12
-/** The minimum shift, as a share of the baseline. A smaller one does not justify a rollback, even if significant. */
-const shareMin = 0.1
-/** The minimum shift in interquartile ranges of the gap (Tukey's outer fence). A noisy gap needs a larger shift. */
-const spreadsMin = 3
-/** Rounds without a sample after which units count as silent, as for any other source. */
+/** Faults come in bursts, so samples that are closer together say nothing new. */
+const stepMsMin = 10_000
+/** How often a sample is beyond the fence by chance at most, and how often it is if the change harms. */
+const raisedRate = { byChance: 0.05, ifHarmed: 0.05 * evidenceMax }
+/** Replicas always differ. So another one suffers alike if it has this share of the harm. */
+const alikeShare = 1 / 3
+/** How many times as often a replica suffers with a harmful change as without it. */
+const harmfulTimes = 20
+/** Rounds without a sample after which replicas count as silent, as for any other source. */
 const silentMin = 3
-const keptMax = 120
-
-const noData = { verdict: 'no data', shift: 0, p: 1, worseSince: null } as const
-
-interface Gap {
-  readonly at: number
-  /** The difference between the medians of the two groups, so that one outlying unit does not decide for its group. */
-  readonly gap: number
-  /** The difference between their means. */
-  readonly meanGap: number
-  readonly others: number
-}
+const roundsKept = 120
+/** The shift is taken from this many samples. A test is no longer sure once all of them are usual. */
+const samplesKept = 6
 
 export class UnitComparison {
-  readonly #direction: Direction
-  readonly #has: Split['has']
-  readonly #before: readonly Gap[]
-  readonly #usualGap: UsualRange | undefined
-  readonly #usualOthers: UsualRange | undefined
-  /** The units with the change that have reported, before or since. */
-  readonly #known: Set<string>
-  #since: readonly Gap[] = []
+  readonly #usual: UsualValues
+  /** Samples this far apart share no request, so each is evidence of its own. */
+  readonly #stepMs: number
+  /** From the first round to the first one that holds nothing of the warm-up. */
+  readonly #coldMs: number
+  readonly #againstPast = new SequentialTest()
+  readonly #againstOthers = new SequentialTest()
+  #dueAt: number | undefined
   #rounds = 0
-  /** The times of the rounds in which only the units without the change reported. */
+  #recent: readonly Deviation[] = []
+  /** Those of the recent rounds that the tests have taken. */
+  #tested: readonly Deviation[] = []
+  #units: UnitsVerdict['units']
+  /** The counts when a replica with the change last reported. */
+  #lastHeard: UnitsVerdict['units']
+  /** The times of the rounds since then in which most others still reported. */
   #silent: readonly number[] = []
-  #found: UnitsVerdict
 
-  constructor({ direction, has, before }: Split) {
-    this.#direction = direction
-    this.#has = has
-    this.#before = before.flatMap((round) => this.#gapOf(round) ?? [])
-    this.#usualGap = usualRange(this.#before.map(({ gap }) => gap))
-    this.#usualOthers = usualRange(this.#before.map(({ others }) => others))
-    const latest = before.slice(-silentMin).flatMap(({ values }) => [...values.keys()])
-    this.#known = new Set(latest.filter((unit) => has(unit)))
-    this.#found = {
-      ...noData,
-      units: this.#count(new Set(latest)),
-      rounds: 0,
-      usual: this.#usualOthers?.median ?? 0,
-    }
-  }
-
-  get found(): UnitsVerdict {
-    return this.#found
+  constructor({ intervalMs, windowMs = intervalMs, ...split }: Split & Pace) {
+    this.#usual = new UsualValues(split)
+    this.#stepMs = Math.max(stepMsMin, intervalMs, windowMs)
+    this.#coldMs = warmUpMs + Math.max(0, windowMs - intervalMs)
+    this.#units = this.#usual.count(split.before.slice(-silentMin))
+    this.#lastHeard = this.#units
   }
 
   next(round: Round): void {
-    const reporting = new Set(round.values.keys())
-    const units = this.#count(reporting)
-    for (const unit of reporting) if (this.#has(unit)) this.#known.add(unit)
-    if (units.with > 0) this.#silent = []
-    else if (units.without > 0) this.#silent = [...this.#silent, round.at].slice(0, silentMin)
-    const gap = this.#gapOf(round)
-    if (gap !== undefined) {
-      this.#since = [...this.#since, gap].slice(-keptMax)
-      this.#rounds += 1
+    this.#units = this.#usual.count([round])
+    if (this.#units.with > 0) {
+      this.#lastHeard = this.#units
+      this.#silent = []
+    } else if (this.#lastHeard.with > 0 && 2 * this.#units.without > this.#lastHeard.without) {
+      this.#silent = [...this.#silent, round.at].slice(0, silentMin)
     }
-    const compared = { ...this.#found, ...(gap === undefined ? noData : this.#compare()) }
-    const isSilent = this.#known.size > 0 && this.#silent.length >= silentMin
-    const silence = { verdict: 'silent', worseSince: this.#silent[0] ?? null } as const
-    this.#found = { ...compared, ...(isSilent && silence), units, rounds: this.#rounds }
+    this.#dueAt ??= round.at + this.#coldMs
+    const deviation = this.#usual.deviationOf(round)
+    if (deviation === undefined) return
+    this.#rounds += 1
+    this.#recent = [...this.#recent, deviation].slice(-roundsKept)
+    // Scrapes are not punctual.
+    if (round.at < this.#dueAt - this.#stepMs / 20) return
+    this.#dueAt = round.at + this.#stepMs
+    this.#tested = [...this.#tested, deviation].slice(-samplesKept)
+    this.#againstPast.add(evidenceAgainstPast(this.#isRaised(deviation)))
+    this.#againstOthers.add(evidenceAgainstOthers(deviation, this.#usual.fences.own))
   }
 
-  /** Returns true if the units without the change have been just as bad since then, which rules the change out. */
+  /** True if there is a baseline and both groups report, also during the warm-up. */
+  get isComparing(): boolean {
+    return this.#rounds > 0 && this.#units.with > 0 && this.#units.without > 0
+  }
+
+  get found(): UnitsVerdict {
+    const raised = this.#tested.filter((one) => this.#isRaised(one))
+    const shown = raised.length > 0 ? raised : this.#tested
+    const facts = {
+      units: this.#units,
+      rounds: this.#rounds,
+      shift: shown.length > 0 ? meanOf(shown.map(({ shift }) => shift)) : 0,
+      usual: this.#usual.value,
+      p: Math.max(this.#againstPast.chance, this.#againstOthers.chance),
+      worseSince: null,
+    }
+    if (this.#silent.length >= silentMin) {
+      return { ...facts, verdict: 'silent', worseSince: this.#silent[0] ?? null }
+    }
+    if (!this.isComparing || shown.length === 0) return { ...facts, verdict: 'no data' }
+    return this.#againstPast.isSure && this.#againstOthers.isSure
+      ? { ...facts, verdict: 'worse', worseSince: raised[0]?.at ?? null }
+      : { ...facts, verdict: 'no difference' }
+  }
+
+  /** Returns true if the replicas without the change have suffered too since then, which rules the change out. */
   suffersAlike(since: number): boolean {
-    const latest = this.#since.filter(({ at }) => at >= since)
-    const usual = this.#usualOthers
-    if (usual === undefined || latest.length === 0) return false
-    const others = medianOf(latest.map((one) => one.others))
-    const gap = medianOf(latest.map((one) => one.gap))
-    return isUnusual(others, usual, this.#direction) && !this.#isGapUnusual(gap)
+    const latest = this.#recent.filter(({ at }) => at >= since)
+    if (latest.length === 0) return false
+    const own = meanOf(latest.map((one) => medianOf(one.own)))
+    const others = meanOf(latest.map((one) => meanOf(one.others)))
+    // Many replicas also suffer alike if they have more of the harm together.
+    const share = Math.min(alikeShare, this.#lastHeard.with / this.#lastHeard.without)
+    return others > Math.max(this.#usual.fences.others, share * own)
   }
 
-  /**
-   * How much worse the units with the change are on average. Unlike the median, it grows with the number of unhealthy
-   * units. So if two changes share units, the one that caused the problem has the higher value.
-   */
-  get harm(): number {
-    if (this.#found.verdict === 'silent') return Number.POSITIVE_INFINITY
-    const [before, since] = [this.#before, this.#since.slice(-roundsCompared)]
-    if (before.length === 0 || since.length === 0) return 0
-    const usual = medianOf(before.map(({ meanGap }) => meanGap))
-    const latest = medianOf(since.map(({ meanGap }) => meanGap))
-    return worsening(latest, { median: usual, spread: 0 }, this.#direction)
-  }
-
-  /**
-   * Tests after every round with alpha spending: the k-th test may use 1/(k(k+1)) of the false alarm rate, and these
-   * shares add up to 1. A real difference is significant after a few samples despite the stricter level.
-   */
-  #compare(): Omit<UnitsVerdict, 'units' | 'rounds' | 'usual'> {
-    const look = this.#rounds - verdictIntervalsMin + 1
-    if (this.#before.length < baselineIntervalsMin || this.#usualGap === undefined || look < 1) {
-      return noData
-    }
-    const latest = this.#since.slice(-roundsCompared)
-    const before = this.#before.map(({ gap }) => gap)
-    const since = latest.map(({ gap }) => gap)
-    const shift = shiftBetween(before, since)
-    const harm = worsening(shift, { median: 0, spread: 0 }, this.#direction)
-    const leastHarm = Math.max(
-      shareMin * Math.abs(this.#found.usual),
-      spreadsMin * this.#usualGap.spread,
-    )
-    const fine = { verdict: 'no difference', shift, p: 1, worseSince: null } as const
-    if (harm <= 0 || harm < leastHarm) return fine
-    const { p } = mannWhitney(since, before)
-    // Once reached, the verdict stays for as long as the difference does.
-    const isCertain = this.#found.verdict === 'worse' || p <= chanceMax / (look * (look + 1))
-    if (!isCertain) return { ...fine, p }
-    const lastFine = since.findLastIndex((gap) => !this.#isGapUnusual(gap))
-    return { verdict: 'worse', shift, p, worseSince: latest[lastFine + 1]?.at ?? null }
-  }
-
-  #isGapUnusual(gap: number): boolean {
-    const usual = this.#usualGap
-    return usual !== undefined && isUnusual(gap, usual, this.#direction)
-  }
-
-  #gapOf({ at, values }: Round): Gap | undefined {
-    const sides: Record<'with' | 'without', number[]> = { with: [], without: [] }
-    for (const [unit, value] of values) {
-      const has = this.#has(unit)
-      if (has !== undefined) sides[has ? 'with' : 'without'].push(value)
-    }
-    if (sides.with.length === 0 || sides.without.length === 0) return undefined
-    const others = medianOf(sides.without)
-    const meanGap = meanOf(sides.with) - meanOf(sides.without)
-    return { at, gap: medianOf(sides.with) - others, meanGap, others }
-  }
-
-  #count(units: ReadonlySet<string>): UnitsVerdict['units'] {
-    const has = [...units].map((unit) => this.#has(unit))
-    return {
-      with: has.filter((one) => one === true).length,
-      without: has.filter((one) => one === false).length,
-    }
+  #isRaised({ own }: Deviation): boolean {
+    return medianOf(own) > this.#usual.fences.own
   }
 }
 
-function meanOf(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0) / values.length
+/** A metric may have any distribution, so it only counts whether a sample is raised. Returns the ratio of likelihoods. */
+function evidenceAgainstPast(isRaised: boolean): number {
+  const { byChance, ifHarmed } = raisedRate
+  return isRaised ? ifHarmed / byChance : (1 - ifHarmed) / (1 - byChance)
+}
+
+/**
+ * If the change is harmless, each replica is as likely to suffer as any other. That holds however many suffer and however
+ * much, so an outage that all share is no evidence. Returns the ratio of likelihoods.
+ */
+function evidenceAgainstOthers({ own, others }: Deviation, fence: number): number {
+  const least = alikeShare * Math.max(fence, medianOf(own))
+  const suffering = (group: readonly number[]): number => group.filter((one) => one > least).length
+  const ownShare = own.length / (own.length + others.length)
+  return Math.exp(
+    suffering(own) * Math.log(harmfulTimes) -
+      (suffering(own) + suffering(others)) * Math.log1p((harmfulTimes - 1) * ownShare),
+  )
 }

@@ -1,6 +1,6 @@
 /** Synthetic fleets: units that differ, drift and follow the load, with and without a harmful change. */
 import { UnitComparison, type Round } from '../../../src/domain/incidents/index.js'
-import { noise, uniform } from './signals.js'
+import { intervalMs, noise, uniform } from './signals.js'
 
 /** Returns the value of one unit in one interval. */
 export type Measured = (unit: number, at: number) => number
@@ -15,7 +15,7 @@ export interface Fleet {
 const pastRounds = 120
 
 export const roundOf = ({ units, measured }: Fleet, at: number): Round => ({
-  at,
+  at: at * intervalMs,
   values: new Map(
     Array.from({ length: units }, (_, unit) => [`unit-${unit}`, measured(unit, at)] as const),
   ),
@@ -24,6 +24,7 @@ export const roundOf = ({ units, measured }: Fleet, at: number): Round => ({
 export function begin(fleet: Fleet, direction: 'up' | 'down' = 'up'): UnitComparison {
   return new UnitComparison({
     direction,
+    intervalMs,
     has: (unit) => Number(unit.slice(5)) < fleet.having,
     before: Array.from({ length: pastRounds }, (_, at) => roundOf(fleet, at - pastRounds)),
   })

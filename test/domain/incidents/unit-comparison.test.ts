@@ -6,6 +6,7 @@ import {
   type UnitsVerdict,
 } from '../../../src/domain/incidents/index.js'
 import { begin, harmed, healthy, roundOf, worseAfter, type Measured } from './fleets.js'
+import { intervalMs } from './signals.js'
 
 const fleets = 25
 /** Twenty minutes at five seconds; each interval is a look. */
@@ -29,17 +30,20 @@ await t.test('and of all of them no more than two in a hundred', async (t) => {
 const withIt = (unit: number): boolean => unit < 2
 const differing = healthy['replicas that differ'] as (seed: number) => Measured
 
-await t.test('harm is certain after three intervals, and later harm within a minute', async (t) => {
-  const after = (from: number, seed: number): number | undefined => {
-    const measured = harmed(differing(seed), from, 60, withIt)
-    return worseAfter({ units: 20, having: 2, measured }, 200)
-  }
-  for (const seed of [1, 2, 3, 4, 5]) {
-    t.equal(after(1, seed), 3)
-    const late = (after(150, seed) ?? Infinity) - 150
-    t.ok(late <= 12, `after ${late} intervals`)
-  }
-})
+await t.test(
+  'harm is certain after the warm-up and three samples, and later harm within a minute',
+  async (t) => {
+    const after = (from: number, seed: number): number | undefined => {
+      const measured = harmed(differing(seed), from, 60, withIt)
+      return worseAfter({ units: 20, having: 2, measured }, 200)
+    }
+    for (const seed of [1, 2, 3, 4, 5]) {
+      t.equal(after(1, seed), 9)
+      const late = (after(150, seed) ?? Infinity) - 150
+      t.ok(late <= 12, `after ${late} intervals`)
+    }
+  },
+)
 
 interface Case {
   readonly measured: Measured
@@ -116,7 +120,7 @@ await t.test('silence of those that have it is noticed after three intervals', a
   const comparison = begin(fleet)
   const without = (at: number): Round => {
     const { values } = roundOf(fleet, at)
-    return { at, values: new Map([...values].slice(2)) }
+    return { at: at * intervalMs, values: new Map([...values].slice(2)) }
   }
   const said = [1, 2, 3].map((at) => {
     comparison.next(without(at))
@@ -129,9 +133,15 @@ await t.test('silence of those that have it is noticed after three intervals', a
 
 await t.test('without a past, and of units that nobody can place, nothing is said', async (t) => {
   const fleet = { units: 10, having: 2, measured: harmed(differing(1), 1, 500, withIt) }
-  const unplaced = new UnitComparison({ direction: 'up', has: () => undefined, before: [] })
+  const unplaced = new UnitComparison({
+    direction: 'up',
+    intervalMs,
+    has: () => undefined,
+    before: [],
+  })
   const young = new UnitComparison({
     direction: 'up',
+    intervalMs,
     has: (unit) => unit < 'unit-2',
     before: Array.from({ length: 19 }, (_, at) => roundOf(fleet, at - 19)),
   })

@@ -215,20 +215,22 @@ export class CanaryWatch {
     // Spread the work: all nodes start comparing at once, and none may be busy for so long that it seems dead.
     if (!isBegun && this.#begunWith >= valuesBegunMax) return null
     const compared = sources.map(({ id }) => {
-      const { found, harm } = this.#compare({ change, facts, source: id, move, last })
-      return { id, found, harm }
+      const { found, isComparing } = this.#compare({ change, facts, source: id, move, last })
+      return { id, found, isComparing }
     })
     const alert = unitsAlertOf(compared, { unit, critical }, last.nowMs)
     if (alert === null) return null
     const bad = compared.filter(({ id }) => alert.sources.includes(id))
-    // The score is at least 1: silence has no p-value, and 0 means that a change is only suspected.
+    // The score is at least 1: silence is not tested, and 0 means that a change is only suspected.
     const chance = maxOf(bad.map(({ found }) => found.p))
     const score = Math.max(1, Math.round(1_000_000 * (1 - chance)))
     const why = 'replicas with the change do worse than replicas without it'
     const culprit = { changeId, why, suspected: null, ranking: [], score, lead: score }
     return {
       bad: { facts, alert, isSignedRule: true, byUnits: { culprit, compared } },
-      harm: maxOf(bad.map(({ harm }) => harm)),
+      harm: maxOf(
+        bad.map(({ found }) => (found.verdict === 'silent' ? Infinity : Math.abs(found.shift))),
+      ),
     }
   }
 
@@ -278,7 +280,7 @@ export class CanaryWatch {
     before: Rounds,
   ): readonly UnitComparison[] {
     const { changeId, rollout } = change
-    const { name: signal, direction } = facts
+    const { name: signal, direction, intervalMs, windowMs } = facts
     const { stages = [], seed, selections } = rollout ?? {}
     const compared = stages.slice(0, selections ? move.stage + 1 : -1)
     this.#begunWith += stages.length * before.reduce((sum, { values }) => sum + values.size, 0)
@@ -288,7 +290,7 @@ export class CanaryWatch {
         { changeId, seed, stages, moves, ...(selections && { selections }) },
         (unit) => this.#signals.readerOf(signal, source, unit),
       )
-      return new UnitComparison({ direction, has, before })
+      return new UnitComparison({ direction, has, before, intervalMs, windowMs })
     })
   }
 }

@@ -214,6 +214,8 @@ export interface SignalFacts {
   readonly direction: Signal['direction']
   readonly critical: boolean
   readonly intervalMs: number
+  /** The longest range in the queries that give values per unit. Samples within it share their requests. */
+  readonly windowMs?: number
   /** `partial`: some sources are missing, but not all. */
   readonly state: 'fresh' | 'partial' | 'waiting' | 'missing'
   /** True if the signal is critical and missing. Silence then counts as a failure. */

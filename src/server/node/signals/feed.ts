@@ -1,6 +1,7 @@
 /** The samples that this node has from one source of one signal. Samples of all source kinds are validated here. */
 import {
   durationMs,
+  parseDuration,
   type Reader,
   type Signal,
   type SignalSource,
@@ -114,18 +115,27 @@ export function factsOf({ signal, feeds }: WatchedSignal, nowMs: number): Signal
   const state = stateOf(sources)
   const isBlind = state === 'missing' && sources.every(({ last }) => last === null)
   const critical = signal.critical === 'yes'
+  const ranges = signal.sources.flatMap(({ query = '', units }) => (units ? rangesIn(query) : []))
   return {
     name: signal.name,
     unit: signal.unit,
     direction: signal.direction,
     critical,
     intervalMs: durationMs(signal.interval),
+    ...(ranges.length > 0 && { windowMs: maxOf(ranges) }),
     state,
     failing: critical && state === 'missing',
     ...(isBlind && { blindSince: minOf([...feeds.values()].map(({ sinceMs }) => sinceMs)) }),
     ...(signal.threshold && { threshold: signal.threshold }),
     sources,
   }
+}
+
+/** Finds `[1m]` and `[5m:10s]`, also in dialects that the parser of PromQL refuses. */
+function rangesIn(query: string): readonly number[] {
+  return [...query.matchAll(/\[\s*(\w+)\s*[\]:]/g)].flatMap(
+    ([, range = '']) => parseDuration(range) ?? [],
+  )
 }
 
 function stateOf(sources: readonly SourceFacts[]): SignalFacts['state'] {

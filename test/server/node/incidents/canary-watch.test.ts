@@ -112,8 +112,8 @@ await t.test('harm where the change is, and nowhere else', async (t) => {
   const fleet = new Fleet()
   fleet.harm = (unit) => (has(unit, 0) && fleet.moves.length > 0 ? 30 : 0)
   fleet.begin(0)
-  const found = fleet.pass(30)
-  t.equal(found?.after, 3)
+  const found = fleet.pass(60)
+  t.equal(found?.after, 41, 'the warm-up, and three samples that are ten seconds apart')
   t.match(found?.why, /^prom: the \d replicas with the change measure (29|3\d)(\.\d)? 1\/s more/)
   t.match(fleet.watch.facts(), [{ changeId, signal: 'errors', stage: 0, verdict: 'worse' }])
   t.notOk(fleet.watch.isInnocent(changeId, 'errors', fleet.now - 3 * second))
@@ -127,7 +127,7 @@ await t.test('the units that the nodes have selected are compared, not the share
   t.equal(fleet.pass(100), undefined, 'nobody has it yet')
   fleet.selections.push({ cutPpm: 0, units: selected, index: 2, at: fleet.now })
   fleet.harm = (unit) => (selected.includes(unit) ? 30 : 0)
-  t.match(fleet.pass(30), { why: /^prom: the 4 replicas with the change/, isBlamed: true })
+  t.match(fleet.pass(60), { why: /^prom: the 4 replicas with the change/, isBlamed: true })
 })
 
 await t.test('a later stage is held against what was before the first one', async (t) => {
@@ -136,7 +136,7 @@ await t.test('a later stage is held against what was before the first one', asyn
   t.equal(fleet.pass(200), undefined)
   fleet.begin(1)
   fleet.harm = (unit) => (has(unit, 1) ? 30 : 0)
-  t.ok((fleet.pass(30)?.after ?? Infinity) <= 4)
+  t.match(fleet.pass(60), { isBlamed: true })
 })
 
 await t.test('when all suffer alike it is not the change', async (t) => {
@@ -145,7 +145,7 @@ await t.test('when all suffer alike it is not the change', async (t) => {
   t.equal(fleet.pass(20), undefined)
   const since = fleet.now
   fleet.harm = () => 30
-  t.equal(fleet.pass(20), undefined)
+  t.equal(fleet.pass(200), undefined)
   t.ok(fleet.watch.isInnocent(changeId, 'errors', since))
   t.notOk(fleet.watch.isInnocent(changeId, 'latency', since), 'nothing is known by another signal')
 })
@@ -156,6 +156,37 @@ await t.test('silence of those that have it', async (t) => {
   t.equal(fleet.pass(5), undefined)
   fleet.harm = (unit) => (has(unit, 0) ? null : 0)
   t.match(fleet.pass(5), { after: 3, why: /stopped reporting/, isBlamed: true })
+})
+
+await t.test('silence that most of the others share is not the change', async (t) => {
+  const fleet = new Fleet()
+  fleet.begin(0)
+  t.equal(fleet.pass(5), undefined)
+  const spared = units.filter((unit) => !has(unit, 0)).slice(0, 5)
+  fleet.harm = (unit) => (spared.includes(unit) ? 0 : null)
+  t.equal(fleet.pass(20), undefined)
+})
+
+await t.test('one of two sources does not decide alone while the other warms up', async (t) => {
+  const [prom] = signal.sources
+  const rounds = (isSilent: boolean): Round[] =>
+    Array.from({ length: 65 }, (_, n) => {
+      const heard = units.filter((unit) => !(isSilent && n >= 62 && has(unit, 0)))
+      return { at: start + n * second, values: new Map(heard.map((unit) => [unit, 1])) }
+    })
+  const watch = new CanaryWatch({
+    roundsOf: (_signal, source, after) => rounds(source === 'probe').filter(({ at }) => at > after),
+    readerOf: (_signal, _source, unit) => ({ unit }),
+  })
+  const at = start + 59 * second
+  const rollout = { stages, moves: [{ stage: 0, at, index: 1 }] }
+  const change = { changeId, contentDigest: '', title: '', paths: [], mayFreeze: true }
+  const both = { ...signal, sources: ['prom', 'probe'].map((id) => ({ ...prom!, id })) }
+  t.same(
+    watch.check([{ ...change, at, triggers: ['errors'], rollout }], [both], at + 5 * second),
+    [],
+  )
+  t.match(watch.facts(), [{ verdict: 'no data' }, { verdict: 'silent' }])
 })
 
 await t.test('the last stage leaves nobody to compare with', async (t) => {
@@ -186,26 +217,13 @@ await t.test('who has it, when a stage chooses by labels', async (t) => {
 })
 
 await t.test('of two changes that share units, the one that did it', async (t) => {
-  const half: readonly Stage[] = [
-    { share: 50, bake: '5m' },
-    { share: 100, bake: '5m' },
-  ]
-  const hasOf = (id: string) => (unit: string) => isReached(half, 0, id, { unit })
-  const ids = Array.from({ length: 200 }, (_, n) => n.toString(16).padStart(32, '0'))
-  const guilty = ids.find((id) => units.filter(hasOf(id)).length === units.length / 2) ?? ''
-  const problems = hasOf(guilty)
-  // Most of its units have the guilty one too, and most of the others have not.
-  const shared = ids.find((id) => {
-    const [having, lacking] = [units.filter(hasOf(id)), units.filter((unit) => !hasOf(id)(unit))]
-    const unhealthyShare = (side: readonly string[]): number =>
-      side.filter(problems).length / side.length
-    return (
-      unhealthyShare(having) > 0.5 && unhealthyShare(having) < 0.8 && unhealthyShare(lacking) < 0.5
-    )
-  })
-  t.ok(shared)
+  const guilty = 'a'.repeat(32)
+  const shared = 'b'.repeat(32)
+  // All units of the other change have the guilty one too.
+  const selected = { [guilty]: units.slice(0, 6), [shared]: units.slice(0, 4) }
+  const problems = (unit: string): boolean => units.indexOf(unit) < 6
   const draw = noise(5)
-  const rounds = Array.from({ length: 64 }, (_, n): Round => {
+  const rounds = Array.from({ length: 120 }, (_, n): Round => {
     const harm = (unit: string): number => (n >= 60 && problems(unit) ? 30 : 0)
     return {
       at: start + n * second,
@@ -221,17 +239,21 @@ await t.test('of two changes that share units, the one that did it', async (t) =
     at: begun,
     triggers: ['errors'],
     mayFreeze: true,
-    rollout: { stages: half, moves: [{ stage: 0, index: 1, at: begun }] },
+    rollout: {
+      stages,
+      moves: [{ stage: 0, index: 1, at: begun }],
+      selections: [{ cutPpm: 0, units: selected[id] ?? [], index: 2, at: begun }],
+    },
   })
   for (const order of [
-    [guilty, shared ?? ''],
-    [shared ?? '', guilty],
+    [guilty, shared],
+    [shared, guilty],
   ]) {
     const watch = new CanaryWatch({
       roundsOf: (_signal, _source, after) => rounds.filter(({ at }) => at > after),
       readerOf: (_signal, _source, unit) => ({ unit }),
     })
-    const bad = watch.check(order.map(change), [signal], start + 64 * second)
+    const bad = watch.check(order.map(change), [signal], start + 120 * second)
     t.same(
       watch.facts().map(({ verdict }) => verdict),
       ['worse', 'worse'],

@@ -32,6 +32,7 @@ class Shop {
   readonly #draw = noise(3)
   /** Something that has nothing to do with any change. */
   outage = 0
+  harmful = 'bad'
 
   constructor() {
     this.pass(60)
@@ -44,8 +45,8 @@ class Shop {
 
   pass(seconds: number): void {
     this.setup.passUnits(seconds, units, (unit) => {
-      const harm = this.setting(unit) === 'bad' ? 8 : 0
-      return 2 + this.#draw() / 5 + harm + this.outage
+      const harm = this.setting(unit) === this.harmful ? 8 : 0
+      return 2 + this.#draw() / 5 + harm + this.outage * Math.exp(this.#draw())
     })
   }
 
@@ -64,8 +65,8 @@ await t.test('what harms the first units goes back before the others have it', (
   const changeId = shop.goOut('bad')
   const reached = shop.having('bad')
   t.ok(reached > 0 && reached < units.length / 4, `${reached} of ${units.length}`)
-  shop.pass(2)
-  t.equal(shop.setup.harness.state(changeId), 'ACTIVE')
+  shop.pass(40)
+  t.equal(shop.setup.harness.state(changeId), 'ACTIVE', 'the warm-up and two samples')
   shop.pass(3)
   t.equal(shop.setup.harness.state(changeId), 'ROLLED_BACK')
   t.equal(shop.having('bad'), 0)
@@ -82,12 +83,23 @@ await t.test('a good change reaches everybody', (t) => {
   t.end()
 })
 
-await t.test('an outage of all units is not its fault', (t) => {
+await t.test('a cold start is not its fault', (t) => {
+  const shop = new Shop()
+  shop.harmful = 'slow to start'
+  const changeId = shop.goOut('slow to start')
+  shop.pass(20)
+  shop.harmful = 'bad'
+  shop.pass(130)
+  t.same([shop.setup.harness.state(changeId), shop.setup.said(changeId)], ['ACTIVE', []])
+  t.end()
+})
+
+await t.test('an outage of all units is not its fault, however unevenly it hits', (t) => {
   const shop = new Shop()
   const changeId = shop.goOut('good')
   shop.pass(10)
   shop.outage = 100
-  shop.pass(20)
+  shop.pass(45)
   t.same([shop.setup.harness.state(changeId), shop.setup.said(changeId)], ['ACTIVE', []])
   t.match(shop.setup.lines, [/this node cannot act on it/])
   t.end()

@@ -40,6 +40,21 @@ await t.test('a signal is blind from its third interval until its first sample',
   t.end()
 })
 
+await t.test('the window of a signal is the longest range of its queries by replica', (t) => {
+  const windowOf = (...queries: string[]): number | undefined => {
+    const units = { total: 'sum', by: 'pod' } as const
+    const sources = queries.map(
+      (query, n) => ({ id: `s${n}`, kind: 'prometheus', query, units }) as const,
+    )
+    return factsOf(watchSignal({ ...signal, sources }, undefined, now), now).windowMs
+  }
+  t.equal(windowOf('rate(errors{code=~"[45].."}[10s])'), 10_000)
+  t.equal(windowOf('rate(errors[10s])', 'rate(errors[30s]) / rate(all[1m30s])'), 90_000)
+  t.equal(windowOf('max_over_time(queue[ 5m:10s ])'), 300_000)
+  t.equal(windowOf('queue'), undefined)
+  t.end()
+})
+
 await t.test('a clock that was set back does not make the node deaf', (t) => {
   const watched = watchSignal(signal, undefined, now)
   const feed = watched.feeds.get('a')
