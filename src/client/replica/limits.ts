@@ -21,6 +21,10 @@ export const turnUnansweredMsMax = 10_000
 export const failingMsMin = 15_000
 /** Time for which it tries them. Exceeded: it goes back to the approved values. */
 export const attemptMsMax = 30 * 60 * 1000
+/** Time after a change for which it compares its own requests with those before. Exceeded: it offers no attempt for them. */
+export const pastKeptMs = 60 * 60 * 1000
+/** The latest changes for which it does. Exceeded: the same. Unlisted. */
+export const pastsMax = 8
 /** Least `revertAfterMs`. Exceeded: `INPUT_INVALID`. */
 export const revertAfterMsMin = 100
 /** Largest `revertAfterMs`. It is the longest delay of a timer. Exceeded: `INPUT_INVALID`. Unlisted. */

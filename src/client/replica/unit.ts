@@ -4,6 +4,7 @@ import { minOf } from '../../base/lists.js'
 import type { Range } from '../../base/prefixes.js'
 import { Attempts } from './comparison/attempts.js'
 import { findEarlierValues } from './comparison/earlier-values.js'
+import { isAway } from './comparison/states.js'
 import type { Contact } from './contact.js'
 import { confirmCutOff, excuseCutOff, recordContact } from './decision/cut-offs.js'
 import { wasTried } from './decision/faults.js'
@@ -132,12 +133,12 @@ export class Unit {
 
   /** True if the nodes wait to hear how the program does with its latest values. */
   get isTakingTurn(): boolean {
-    return this.#turns.isTaking || this.#attempts?.failure !== undefined
+    return this.#turns.isTaking || this.#attempts?.state.standIn !== undefined
   }
 
   /** True while a comparison may have given the program other values than those of the record. */
   get isComparing(): boolean {
-    return this.#attempts?.isAway === true
+    return this.#attempts !== undefined && isAway(this.#attempts.state.phase)
   }
 
   /** Gives the program its first values, and resolves with what was chosen. */
@@ -336,10 +337,12 @@ export class Unit {
     const { delayMs = 0, spreadMs = 0 } = program.delays?.() ?? {}
     const nowMs = this.#clock.now()
     this.#keep(advanceProbation(this.#record, nowMs))
+    // A replica that only compares its requests still serves, and waits for its turn like any other.
+    const isDown = this.isComparing && this.#attempts?.state.standIn?.symptom !== 'requests'
     return {
       snapshot: this.#snapshot?.values,
       record: this.#record,
-      health: this.isComparing ? 'failing' : program.health(),
+      health: isDown ? 'failing' : program.health(),
       turn: this.#turns.state,
       nowMs,
       dateMs: this.#dateMs(),
@@ -392,7 +395,7 @@ export class Unit {
       if (outcome === 'taken') {
         const now = { record: this.#record, nowMs: this.#clock.now() }
         this.#keep(recordApply({ ...situation, ...now }, action))
-        this.#attempts?.overtake()
+        this.#attempts?.overtake(values)
       }
       this.#tell(program, decision)
       if (outcome === 'later') return outcome
@@ -491,12 +494,13 @@ export class Unit {
   }
 
   #position(): Position {
+    const { standIn } = this.#attempts?.state ?? {}
     return {
       choice: this.#choice,
       snapshot: this.#snapshot?.values,
       running: this.#record.running,
       used: this.#used,
-      failure: this.#attempts?.failure ?? this.#failure,
+      failure: standIn === undefined ? this.#failure : standIn.failure,
     }
   }
 
@@ -507,7 +511,7 @@ export class Unit {
     reporter?.set({
       ...state,
       ...(early.length > 0 && { early }),
-      attempt: this.#attempts?.reported,
+      attempt: this.#attempts?.state.reported,
     })
   }
 }

@@ -88,13 +88,14 @@ export interface ReportedTurn {
   readonly isStopped?: boolean
 }
 
-/** A failing replica's part in a comparison. */
+/** A replica's part in a comparison. */
 export interface ReportedAttempt {
   /**
    * It offers an attempt, tries the values from before a change, or has restarted with the approved ones. With `ended`,
-   * its program has crashed, and it will offer again after the next crash.
+   * its program has crashed, and it will offer again after the next crash. With `ready`, it is about to follow an order.
+   * With `returning`, an attempt about its requests is over, and it does not serve in full yet.
    */
-  readonly kind: 'offer' | 'ended' | 'earlier' | 'approved'
+  readonly kind: 'offer' | 'ended' | 'ready' | 'earlier' | 'approved' | 'returning'
   /** Set for `earlier` and `approved`, as is `health`. */
   readonly changeId?: Hex16
   readonly health?: 'starting' | 'healthy' | 'failing' | 'declined'

@@ -85,7 +85,7 @@ const unitReport = message(() => v1.UnitReport, {
   ),
   comparison: optional(
     message(() => v1.ReportedAttempt, {
-      kind: word('offer', 'ended', 'earlier', 'approved'),
+      kind: word('offer', 'ended', 'ready', 'earlier', 'approved', 'returning'),
       changeId: optional(text),
       health: optional(word('starting', 'healthy', 'failing', 'declined')),
     }),

@@ -2363,7 +2363,7 @@ type ReportedAttempt struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// offer, ended, earlier or approved. Only the last two have the other fields.
+	// offer, ended, ready, returning, earlier or approved. Only the last two have the other fields.
 	Kind     string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	ChangeId string `protobuf:"bytes,2,opt,name=change_id,json=changeId,proto3" json:"change_id,omitempty"`
 	// starting, healthy, failing or declined.

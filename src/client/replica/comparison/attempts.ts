@@ -1,25 +1,26 @@
 /**
- * A failing replica's part in a comparison (docs/reference/rollout-rules.md#comparisons). When a node asks, it tries the
- * values from before a change, or restarts with the approved ones.
- *
- *   none ─► earlier ─► returning ─► none
- *     └────────┴─────► approved ──► none
- *
- * The replica's record never has the earlier values, so after a crash it starts with the approved ones.
+ * Does the I/O of a replica's part in a comparison. It tells step.ts what happens, and does what that returns. The
+ * replica's record never has the earlier values, so after a crash it starts with the approved ones.
  */
-import type { ReportedAttempt } from '../../../core/approval/index.js'
 import { shortId } from '../../../base/short-id.js'
-import type { Turn } from '../../../domain/rollouts/index.js'
+import { intervalMs } from '../../../domain/rollouts/index.js'
 import type { Values } from '../decision/values.js'
-import { attemptMsMax, failingMsMin, heartbeatMsMin, lookUpMsMax } from '../limits.js'
+import { attemptMsMax } from '../limits.js'
 import type { Program } from '../program.js'
 import type { AskForOrder, DatedProblem } from '../reporter.js'
 import type { Clock } from '../time.js'
 import type { EarlierValues } from './earlier-values.js'
-
-const askAgainMs = { min: 500, max: 5000 }
-/** A replica whose program has ended stays this long, so that every node hears of it and can give an order. */
-const lingerMs = 2500
+import { OwnRequests } from './own-requests.js'
+import {
+  initialState,
+  isAway,
+  type Errand,
+  type Happening,
+  type Order,
+  type State,
+  type Verified,
+} from './states.js'
+import { step } from './step.js'
 
 interface AttemptsOptions {
   readonly program: Program
@@ -34,233 +35,154 @@ interface AttemptsOptions {
   readonly signal: AbortSignal
 }
 
-type Phase =
-  | { readonly kind: 'none' | 'returning' }
-  | { readonly kind: 'approved'; readonly changeId: string }
-  | ({ readonly kind: 'earlier'; readonly changeId: string } & EarlierValues)
-
 export class Attempts {
-  /** What the reports say. The failure of an attempt stays in them for a while. */
-  reported: ReportedAttempt | undefined
-  /** Stands in for the program's health until that is known again with the approved values. */
-  failure: DatedProblem | undefined
   readonly #options: AttemptsOptions
-  #phase: Phase = { kind: 'none' }
-  /** True until the program has got the values of the phase. */
-  #isPending = false
-  /** When the phase or the failure began. */
-  #sinceMs = 0
-  #isFollowing = false
-  #hasEnded = false
-  /** True from when an attempt stops a running program until that is healthy with the approved values. */
-  #owesStart = false
+  readonly #requests = new OwnRequests()
+  #state = initialState
+  /** Aborted to call off the errand that is under way. */
+  #errand = new AbortController()
+  /** Set while `afterEnd` waits. */
+  #resume: ((goesOn: boolean) => void) | undefined
 
   constructor(options: AttemptsOptions) {
     this.#options = options
+    options.signal.addEventListener('abort', () => {
+      this.#errand.abort()
+      this.#take({ kind: 'stopped' })
+    })
+    if (options.program.requests !== undefined) void this.#countRequests()
   }
 
-  /** True while the program may have other values than those of the record. */
-  get isAway(): boolean {
-    return this.#phase.kind === 'earlier' || this.#isPending
+  get state(): State {
+    return this.#state
   }
 
   /** Call it whenever the program's health may have changed. */
   observe(): void {
-    const { program, clock } = this.#options
-    const [phase, health] = [this.#phase, program.health()]
-    if (this.#hasEnded || this.#isPending || (health !== 'healthy' && health !== 'failing')) return
-    if (phase.kind !== 'earlier') this.failure = undefined
-    if (phase.kind !== 'earlier' && health === 'healthy') this.#owesStart = false
-    if (phase.kind === 'returning') this.#enter({ kind: 'none' })
-    if ('changeId' in phase) {
-      // A program that takes values in place gets some time to recover.
-      const isDue =
-        this.reported?.health !== 'starting' || clock.now() >= this.#sinceMs + failingMsMin
-      if (health === 'healthy' || isDue) this.#noteOutcome(health)
-    } else if (health === 'healthy') {
-      this.#sinceMs = Infinity
-      this.#say(undefined)
-    } else if (this.#sinceMs === Infinity || !this.#isFollowing) this.#sinceMs = clock.now()
-    if (health === 'failing') void this.#follow()
+    const health = this.#options.program.health()
+    this.#take({ kind: 'observed', health, requests: this.#requests.finding })
   }
 
   /** Gives the program the values of the phase. The replica calls it when it has nothing newer to apply. */
   async carryOut(): Promise<void> {
     const { program, running, clock } = this.#options
-    const phase = this.#phase
-    const values = phase.kind === 'earlier' ? phase.values : running()
-    if (!this.#isPending || values === undefined) return
+    const { phase } = this.#state
+    if (phase.kind !== 'switching' && phase.kind !== 'leaving') return
+    const attempt = phase.kind === 'switching' ? phase.attempt : undefined
+    const values = attempt?.kind === 'earlier' ? attempt.values : running()
+    if (values === undefined) return
     const outcome = await program.apply({
       values,
       reason: 'comparison',
-      fallback: phase.kind === 'earlier' ? undefined : values,
+      fallback: attempt?.kind === 'earlier' ? undefined : values,
       wasRejected: false,
       isMakeshift: false,
       alternatives: () => [],
     })
-    if (outcome === 'later' || phase !== this.#phase) return
-    if (outcome === 'taken') {
-      this.#isPending = false
-      this.#sinceMs = clock.now()
-      program.probe(values)
-    } else {
+    if (outcome === 'later' || phase !== this.#state.phase) return
+    if (outcome !== 'taken') {
       program.problem(outcome.error)
-      if (phase.kind === 'earlier') this.#noteOutcome('failing')
+      this.#take({ kind: 'rejected' })
+      return
     }
+    if (attempt !== undefined) this.#requests.beginAttempt(attempt.paths, clock.now())
+    this.#take({ kind: 'taken' })
+    program.probe(values)
   }
 
   /** The program has got newer approved values, which end any attempt. */
-  overtake(): void {
-    this.#isPending = this.#owesStart = false
-    if (this.#phase.kind === 'none') return
-    this.#enter({ kind: 'returning' })
-    this.#say(undefined)
+  overtake(values: Values): void {
+    this.#requests.noteValues(values, this.#options.clock.now())
+    this.#take({ kind: 'overtaken' })
   }
 
   /** The program has ended by itself. Resolves to true if it is to be started again. */
-  async afterEnd(isFailure: boolean): Promise<boolean> {
-    this.#hasEnded = true
-    const goesOn = await this.#decideAfterEnd(isFailure)
-    if (!goesOn || this.#options.signal.aborted) {
-      this.failure = undefined
-      if (this.reported?.kind === 'offer') this.#say({ kind: 'ended' })
-      return false
-    }
-    this.#hasEnded = false
-    void this.#follow()
-    return true
+  afterEnd(isFailure: boolean): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.#resume = resolve
+      this.#take({ kind: 'ended', isFailure })
+      if (this.#options.signal.aborted) this.#take({ kind: 'stopped' })
+    })
   }
 
-  async #decideAfterEnd(isFailure: boolean): Promise<boolean> {
-    const { clock, signal } = this.#options
-    const { kind } = this.#phase
-    // A worker that has only done its work shows nothing.
-    if (!this.#isPending && isFailure) this.#noteOutcome('failing')
-    else if (!this.#isPending && kind !== 'none') this.#finish()
-    if (this.#isPending) return true
-    if (kind !== 'none') await clock.pause(lingerMs, signal)
-    this.#enter({ kind: 'none' })
-    for (const untilMs = clock.now() + lingerMs; isFailure && !signal.aborted;) {
-      const turn = await this.#consult(heartbeatMsMin)
-      if (this.isAway) return true
-      if (turn?.state !== 'wait' || clock.now() >= untilMs) break
-      await clock.pause(askAgainMs.min, signal)
-    }
-    // A program may outlast an outage, and yet be unable to start during one. No supervisor need be there to restart it.
-    if (this.#owesStart) this.#switchTo({ kind: 'returning' })
-    return this.#owesStart
-  }
-
-  async #follow(): Promise<void> {
+  #take(happening: Happening): void {
     const { program, clock, signal, changed } = this.#options
-    if (this.#isFollowing) return
-    this.#isFollowing = true
-    while (!signal.aborted && (this.#phase.kind !== 'none' || program.health() === 'failing')) {
-      const phase = this.#phase
-      if (phase.kind === 'earlier' && clock.now() >= phase.untilMs) this.#finish()
-      const turn = this.#mayAsk() ? await this.#consult(lookUpMsMax) : undefined
-      const { min, max } = askAgainMs
-      await clock.pause(Math.min(max, Math.max(min, turn?.askAgainMs ?? heartbeatMsMin)), signal)
-      if (this.#isPending) changed()
-      this.observe()
+    const before = this.#state
+    const { state, actions } = step(before, { ...happening, nowMs: clock.now() })
+    const isReported = JSON.stringify(state.reported) === JSON.stringify(before.reported)
+    // The reporter sends at once whenever it gets another object.
+    this.#state = isReported ? { ...state, reported: before.reported } : state
+    if (state.phase !== before.phase) {
+      this.#errand.abort()
+      if (before.phase.kind === 'trying') this.#requests.endAttempt(clock.now())
     }
-    this.#isFollowing = false
-    if (!this.#hasEnded) this.#say(undefined)
-  }
-
-  #mayAsk(): boolean {
-    return !this.#hasEnded && ('changeId' in this.#phase || this.#mayOffer())
-  }
-
-  /** Whatever a node says, only a replica that is itself failing makes an attempt. */
-  #mayOffer(): boolean {
-    const { program, clock } = this.#options
-    if (this.#phase.kind !== 'none') return false
-    return (
-      this.#hasEnded ||
-      (program.health() === 'failing' && clock.now() >= this.#sinceMs + failingMsMin)
-    )
-  }
-
-  /** Asks a node, and does what it says. While none answers, all stays as it is. */
-  async #consult(deadlineMs: number): Promise<Turn | undefined> {
-    const { ask, signal } = this.#options
-    const phase = this.#phase
-    const turn = await ask(deadlineMs, signal).catch(() => undefined)
-    if (turn === undefined || phase !== this.#phase) return turn
-    const { state, compared, triesEarlier = false } = turn
-    if ('changeId' in phase) {
-      if (state === 'stopped' || state === 'free') this.#finish()
-      else if (phase.kind === 'earlier' && compared === phase.changeId && !triesEarlier)
-        this.#switchTo({ kind: 'approved', changeId: compared })
-    } else if (this.#mayOffer()) {
-      // If the question is refused, no order will come, and the nodes must not wait for an attempt.
-      this.#say(state === 'free' ? undefined : { kind: 'offer' })
-      if (compared !== undefined)
-        await this.#begin(triesEarlier ? 'earlier' : 'approved', compared).catch(() => undefined)
+    for (const action of actions) {
+      if (action.kind === 'warn') program.warn(action.text)
+      else if (action.kind === 'expectRestart') program.expectRestart(action.paths)
+      else if (action.kind === 'apply') changed()
+      else if (!signal.aborted) void this.#run(action)
     }
-    return turn
+    if (!isReported || state.standIn !== before.standIn) changed()
+    if (isAway(state.phase) || state.phase.kind === 'gone') {
+      this.#resume?.(isAway(state.phase) && !signal.aborted)
+      this.#resume = undefined
+    }
   }
 
-  async #begin(kind: 'earlier' | 'approved', changeId: string): Promise<void> {
+  async #run(errand: Errand): Promise<void> {
+    const { signal } = (this.#errand = new AbortController())
+    const result = await this.#resultOf(errand, signal)
+    // The program's health may have changed without a word, and that may begin another phase.
+    if (!signal.aborted) this.observe()
+    if (!signal.aborted) this.#take(result)
+  }
+
+  async #resultOf(errand: Errand, signal: AbortSignal): Promise<Happening> {
+    const { ask, clock } = this.#options
+    switch (errand.kind) {
+      case 'wait':
+        await clock.pause(errand.ms, signal)
+        return { kind: 'due' }
+      case 'ask':
+        return {
+          kind: 'answered',
+          turn: await ask(errand.deadlineMs, signal).catch(() => undefined),
+        }
+      case 'verify':
+        return {
+          kind: 'verified',
+          result: await this.#verify(errand.order).catch(() => 'unanswered' as const),
+        }
+    }
+  }
+
+  async #verify(order: Order): Promise<Verified> {
     const { program, findEarlier, running, failure, clock } = this.#options
     const own = running()
-    if (own === undefined) return
-    const earlier = await findEarlier(changeId, own)
-    const fault = earlier && kind === 'earlier' ? await program.check(earlier.values) : null
-    if (!this.#mayOffer() || own !== running()) return
-    if (earlier === undefined || fault !== null) {
-      this.#enter({ kind: 'none' })
-      this.#say({ kind: 'earlier', changeId, health: earlier ? 'failing' : 'declined' })
-    } else {
-      const why = `it failed, and now tests whether change ${shortId(changeId)} is the cause`
-      this.failure = { revision: own.revision, ...failure(), kind: 'failing', why }
-      this.#owesStart ||= !this.#hasEnded
-      const untilMs = Math.min(earlier.untilMs, clock.now() + attemptMsMax)
-      if (kind === 'approved') program.expectRestart([...own.editsTo(earlier.values).keys()])
-      this.#switchTo({ kind, changeId, ...earlier, untilMs })
+    if (own === undefined) return 'unanswered'
+    const earlier = await findEarlier(order.changeId, own)
+    if (earlier === undefined) return 'declined'
+    const paths = [...own.editsTo(earlier.values).keys()]
+    if (order.symptom === 'requests' && !this.#requests.isRaisedBy(paths)) return 'declined'
+    if (order.kind === 'earlier' && (await program.check(earlier.values)) !== null) return 'refused'
+    const untilMs = Math.min(earlier.untilMs, clock.now() + attemptMsMax)
+    const attempt = { ...order, values: earlier.values, untilMs, paths, failure: undefined }
+    if (order.symptom === 'requests') return attempt
+    const why = `it failed, and now tests whether change ${shortId(order.changeId)} is the cause`
+    return { ...attempt, failure: { revision: own.revision, ...failure(), kind: 'failing', why } }
+  }
+
+  async #countRequests(): Promise<void> {
+    const { program, clock, signal } = this.#options
+    for (;;) {
+      await clock.pause(intervalMs, signal)
+      if (signal.aborted) return
+      const counts = program.requests?.()
+      if (counts === undefined) continue
+      const { kind } = this.#state.phase
+      const isServing = program.health() === 'healthy' && kind !== 'leaving' && kind !== 'switching'
+      this.#requests.count(counts, isServing, clock.now())
+      this.observe()
     }
   }
-
-  #noteOutcome(health: 'healthy' | 'failing'): void {
-    const phase = this.#phase
-    if (!('changeId' in phase)) return
-    this.#say({ kind: phase.kind, changeId: phase.changeId, health })
-    if (phase.kind === 'earlier' && health === 'failing') this.#switchTo({ kind: 'returning' })
-  }
-
-  #finish(): void {
-    if (this.#phase.kind === 'earlier') this.#switchTo({ kind: 'returning' })
-    else this.#enter({ kind: 'returning' })
-    this.#say(undefined)
-  }
-
-  #switchTo(phase: Phase): void {
-    const { program, changed } = this.#options
-    this.#isPending = true
-    program.warn(textOf(phase))
-    this.#enter(phase)
-    if ('changeId' in phase)
-      this.reported = { kind: phase.kind, changeId: phase.changeId, health: 'starting' }
-    changed()
-  }
-
-  #enter(phase: Phase): void {
-    this.#phase = phase
-    this.#sinceMs = this.#options.clock.now()
-  }
-
-  #say(attempt: ReportedAttempt | undefined): void {
-    if (JSON.stringify(attempt) === JSON.stringify(this.reported)) return
-    this.reported = attempt
-    this.#options.changed()
-  }
-}
-
-function textOf(phase: Phase): string {
-  if (!('changeId' in phase)) return 'Going back to the approved values.'
-  const id = shortId(phase.changeId)
-  return phase.kind === 'earlier'
-    ? `Trying the values from before change ${id}, to see whether it causes the failure.`
-    : `Trying the approved values again, to see whether change ${id} causes the failure.`
 }

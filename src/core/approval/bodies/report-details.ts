@@ -51,7 +51,7 @@ const turn = object<ReportedTurn>({
 
 const attempt = object<ReportedAttempt>(
   {
-    kind: required(oneOf('offer', 'ended', 'earlier', 'approved')),
+    kind: required(oneOf('offer', 'ended', 'ready', 'earlier', 'approved', 'returning')),
     changeId: optional(hex16),
     health: optional(oneOf(...attemptHealths)),
   },

@@ -61,6 +61,7 @@ export class HarmTests {
     harm,
     usual: new SequentialTest(),
     others: new SequentialTest(),
+    harmless: new SequentialTest(),
   }))
 
   /**
@@ -73,10 +74,17 @@ export class HarmTests {
       const byBadness = (a: Sample, b: Sample): number => badness(b.latest) - badness(a.latest)
       const counted = excused > 0 ? samples.toSorted(byBadness).slice(excused) : samples
       const own = sumTraffic(counted.map(({ latest }) => latest))
-      test.usual.add(againstUsual(counted, own))
+      const evidence = againstUsual(counted, own)
+      test.usual.add(evidence)
+      test.harmless.add(1 / evidence)
       // That a host was worse than others must not count against a change once no others are left.
       test.others.add(others.requests > 0 ? againstOthers(own, others) : 1 / evidenceMax)
     }
+  }
+
+  /** True if the latest intervals surely look as usual. Too few requests show that no more than they show harm. */
+  isFreeOf(harm: RequestHarm): boolean {
+    return this.#tests.some((test) => test.harm === harm && test.harmless.isSure)
   }
 
   /** Returns the gravest finding. */

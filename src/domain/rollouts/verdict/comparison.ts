@@ -1,7 +1,9 @@
 /**
- * Tests a change with which all replicas fail (docs/reference/rollout-rules.md#comparisons). One failing replica tries
+ * Tests a change with which all replicas are unwell (docs/reference/rollout-rules.md#comparisons). One of them tries
  * the earlier values. Once it has recovered, a second one restarts with the approved values. In the other order, a
  * dependency that returns between the two starts would look like proof.
+ *
+ *   trying ─► recovered ─► restarted ─► relapsed
  *
  * Every node derives the same comparison from the reports, so a replica may ask any of them what to do.
  */
@@ -9,17 +11,28 @@ import type { Hex16, Ms } from '../../../core/approval/index.js'
 import { maxOf } from '../../../base/lists.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import { endedRunsOf, isDown, isFailing, loopOf, reportedWithinMs } from '../accidents.js'
+import { isTakingTurn } from '../known-unit.js'
+import { intervalMs } from '../requests/replica-traffic.js'
 import { provenMs } from '../services.js'
 import type { KnownUnit } from '../types.js'
 
 /** Each attempt is watched for longer than the failure took to show, or a restart would hide a leak. */
-const watched = { msMin: 30_000, times: 1.5 }
+const watched = {
+  times: 1.5,
+  failure: { msMin: 30_000, shownMs: provenMs },
+  // Counts need a warm-up and several intervals to show anything.
+  requests: { msMin: 180_000, shownMs: 120_000 },
+}
 /** A replica that is stopped sooner has not had the time to recover. */
 const triedMsMin = 15_000
 /** A replica that has no outcome by then holds up no other verdict. */
 const startMsMax = 6 * 60 * 1000
 /** The first replica must outlast the second by this much. */
-const lead = { ms: 5000, times: 1.25 }
+const lead = {
+  ms: 5000,
+  times: 1.25,
+  afterRelapseMs: { failure: reportedWithinMs, requests: intervalMs + reportedWithinMs },
+}
 
 /**
  * - `confirmed`: the earlier values helped, and a restart did not.
@@ -29,36 +42,90 @@ const lead = { ms: 5000, times: 1.25 }
  */
 export type Outcome = 'confirmed' | 'cleared' | 'restarted' | 'declined'
 
+/** What is wrong with the replicas: they fail, or they run and their own counts show more errors or slower answers. */
+export type Symptom = 'failure' | 'requests'
+
+/** The time for which the first has been healthy with the earlier values. */
+interface Well {
+  readonly from: Ms
+  readonly to: Ms
+}
+
+type Phase =
+  /** The first has been starting with the earlier values for this long. */
+  | { readonly kind: 'trying'; readonly triedMs: number }
+  | { readonly kind: 'recovered'; readonly well: Well }
+  /** The second has restarted with the approved values. */
+  | {
+      readonly kind: 'restarted'
+      readonly well: Well
+      readonly restartedAt: Ms
+      readonly isHealthy: boolean
+    }
+  /** A replica has failed at `at`, when it had run for `afterMs`. Without `restartedAt`, a supervisor restarted it. */
+  | {
+      readonly kind: 'relapsed'
+      readonly well: Well
+      readonly restartedAt: Ms | undefined
+      readonly at: Ms
+      readonly afterMs: number
+    }
+
+type AfterRecovery = Exclude<Phase, { kind: 'trying' }>
+
 export interface Comparison {
   readonly changeId: Hex16
+  readonly symptom: Symptom
   readonly beganAt: Ms
   readonly watchMs: number
   /** The replica that tries the earlier values, as it was at the beginning. */
   readonly first: KnownUnit
-  /** The other replicas that were failing then. */
+  /** The other replicas that had the symptom then. */
   readonly others: ReadonlySet<string>
-  /** How long the first has been starting with the earlier values. */
-  readonly triedMs: number
-  /** The time for which the first has been healthy with the earlier values. */
-  readonly well?: { readonly from: Ms; readonly to: Ms }
-  /** When the second was last seen starting. */
-  readonly restartedAt?: Ms | undefined
-  readonly isSecondHealthy?: boolean
-  /** When a replica failed after its restart, and for how long it had run. */
-  readonly relapse?: { readonly at: Ms; readonly afterMs: number } | undefined
+  readonly phase: Phase
 }
+
+/** `void` means that it has ended and shown nothing. */
+type Progress = Comparison | Outcome | 'void'
 
 const isHeard = ({ presence, problem }: KnownUnit): boolean =>
   presence === 'reporting' && problem?.kind !== 'silent'
 
-/** Returns the failing replica that makes the next attempt. One whose program has ended waits only for a moment. */
-export function chooseReplica(replicas: readonly KnownUnit[]): KnownUnit | undefined {
-  return replicas
-    .filter((unit) => isHeard(unit) && unit.comparison?.kind === 'offer')
-    .reduce<KnownUnit | undefined>(
-      (first, unit) => (first && compareCodeUnits(first.unit, unit.unit) < 0 ? first : unit),
-      undefined,
-    )
+/** Returns why a replica offers or makes an attempt. One that failed counts as down throughout. */
+export const symptomOf = (unit: KnownUnit): Symptom => (isDown(unit) ? 'failure' : 'requests')
+
+/** Returns the replicas that would follow an order about this symptom. */
+export function offersAmong(
+  replicas: readonly KnownUnit[],
+  symptom: Symptom,
+): readonly KnownUnit[] {
+  return replicas.filter((unit) => {
+    const { kind } = unit.comparison ?? {}
+    return (kind === 'offer' || kind === 'ready') && isHeard(unit) && symptomOf(unit) === symptom
+  })
+}
+
+/**
+ * Returns the replica that makes the next attempt. A replica that is ready begins only if its order is repeated. So it
+ * keeps the order, and if two have got one, both stand back.
+ */
+export function chooseReplica(
+  replicas: readonly KnownUnit[],
+  symptom: Symptom,
+): KnownUnit | undefined {
+  const ready = replicas.filter((unit) => unit.comparison?.kind === 'ready' && isHeard(unit))
+  if (ready.length > 1) return undefined
+  return offersAmong(ready.length > 0 ? ready : replicas, symptom).reduce<KnownUnit | undefined>(
+    (first, unit) => (first && compareCodeUnits(first.unit, unit.unit) < 0 ? first : unit),
+    undefined,
+  )
+}
+
+/** True if the replica may be restarting for a comparison, or is about to. */
+export function isRestarting(unit: KnownUnit): boolean {
+  const { kind, health } = unit.comparison ?? {}
+  const isStarting = kind === 'approved' && health === 'starting'
+  return (isStarting || kind === 'ready' || kind === 'returning') && isHeard(unit)
 }
 
 /** Returns the replica that reports this attempt. */
@@ -73,109 +140,148 @@ export function findAttempt(
   })
 }
 
-/** `until` is when the change can no longer be rolled back. */
+interface Beginning {
+  readonly changeId: Hex16
+  /** When the change can no longer be rolled back. */
+  readonly until: Ms
+  /** Since when the nodes have seen its requests do worse, if they have. */
+  readonly raisedSince: Ms | undefined
+  readonly nowMs: Ms
+}
+
 export function beginComparison(
   first: KnownUnit,
   replicas: readonly KnownUnit[],
-  { changeId, until, nowMs }: { readonly changeId: Hex16; readonly until: Ms; readonly nowMs: Ms },
+  { changeId, until, raisedSince = 0, nowMs }: Beginning,
 ): Comparison {
-  const failing = replicas.filter(isDown)
-  const ranMs = maxOf(failing.map((one) => (one.problem?.since ?? 0) - one.revisionSince))
+  const symptom = symptomOf(first)
+  const isFailure = symptom === 'failure'
+  const unwell = isFailure ? replicas.filter(isDown) : offersAmong(replicas, symptom)
+  const harmedAt = (one: KnownUnit): Ms => (isFailure ? (one.problem?.since ?? 0) : raisedSince)
+  const ranMs = maxOf([0, ...unwell.map((one) => harmedAt(one) - one.revisionSince)])
   // A single replica needs time for both attempts.
   const leftMs = (until - nowMs) / (replicas.length > 1 ? 1 : 2)
-  const watchMs = Math.max(watched.msMin, Math.min(watched.times * ranMs + provenMs, leftMs))
-  const others = new Set(failing.flatMap(({ unit }) => (unit === first.unit ? [] : unit)))
-  return { changeId, beganAt: nowMs, watchMs, first, others, triedMs: 0 }
+  const { msMin, shownMs } = watched[symptom]
+  const watchMs = Math.max(msMin, Math.min(watched.times * ranMs + shownMs, leftMs))
+  const others = new Set(unwell.flatMap(({ unit }) => (unit === first.unit ? [] : unit)))
+  const phase = { kind: 'trying', triedMs: 0 } as const
+  return { changeId, symptom, beganAt: nowMs, watchMs, first, others, phase }
 }
 
-/** Takes in the latest reports of the replicas with the change. `void` means that it has ended and shown nothing. */
+/** Takes in the latest reports of the replicas with the change. */
 export function advanceComparison(
   before: Comparison,
   replicas: readonly KnownUnit[],
   nowMs: Ms,
-): Comparison | Outcome | 'void' {
+): Progress {
+  const { phase } = before
   const first = replicas.find((one) => one.unit === before.first.unit && isHeard(one))
   const attempt = first?.comparison
+  const goOn = (from: AfterRecovery, firstAttempt: 'running' | 'ended'): Progress =>
+    weigh(before, noteRestarts(before, from, replicas, nowMs), nowMs, firstAttempt)
   if (haveOthersRecovered(before, replicas)) return 'void'
   if (first === undefined || attempt?.changeId !== before.changeId) {
+    if (before.symptom === 'requests') return 'void'
+    if (phase.kind === 'trying') return explainEnd(before.first, first, phase.triedMs)
     // A single replica may be stopped by a probe after its restart. Otherwise newer values have come, or it is gone.
-    if (before.restartedAt !== undefined && before.others.size === 0)
-      return weigh(noteRestarts(before, replicas, nowMs), nowMs, 'ended')
-    const isOvertaken = (first?.revision ?? 0) > before.first.revision
-    const isCutShort = first?.startedAt !== before.first.startedAt && before.triedMs < triedMsMin
-    if (isOvertaken || before.well !== undefined) return 'void'
-    return isCutShort ? 'declined' : 'cleared'
+    const hasRestarted = phase.kind !== 'recovered' && phase.restartedAt !== undefined
+    return hasRestarted && before.others.size === 0 ? goOn(phase, 'ended') : 'void'
   }
-  if (attempt.kind === 'approved')
-    return weigh(noteRestarts(before, replicas, nowMs), nowMs, 'ended')
+  if (attempt.kind === 'approved') return phase.kind === 'trying' ? 'void' : goOn(phase, 'ended')
   if (attempt.health === 'failing') return 'cleared'
   if (attempt.health === 'declined') return 'declined'
   if (attempt.health === 'starting') {
+    // Requests may stop looking usual. The time for which they had is then lost.
     const triedMs = first.heardAt - before.beganAt
-    return triedMs < startMsMax ? { ...before, triedMs } : 'void'
+    return triedMs < startMsMax ? { ...before, phase: { kind: 'trying', triedMs } } : 'void'
   }
-  const well = { from: before.well?.from ?? nowMs, to: first.heardAt }
-  return weigh(noteRestarts({ ...before, well }, replicas, nowMs), nowMs, 'running')
+  if (phase.kind === 'trying')
+    return goOn({ kind: 'recovered', well: { from: nowMs, to: first.heardAt } }, 'running')
+  return goOn({ ...phase, well: { ...phase.well, to: first.heardAt } }, 'running')
+}
+
+/** The first has dropped its attempt before it was healthy. */
+function explainEnd(was: KnownUnit, now: KnownUnit | undefined, triedMs: number): Outcome | 'void' {
+  if ((now?.revision ?? 0) > was.revision) return 'void'
+  return now?.startedAt !== was.startedAt && triedMs < triedMsMin ? 'declined' : 'cleared'
 }
 
 /** If replicas get well with the change and without a restart, the cause lay elsewhere. */
 function haveOthersRecovered(
-  { others, beganAt }: Comparison,
+  { others, beganAt, symptom }: Comparison,
   replicas: readonly KnownUnit[],
 ): boolean {
   const untouched = replicas.filter(
     (one) => others.has(one.unit) && one.startedAt < beganAt && !one.comparison?.changeId,
   )
-  const recovered = untouched.filter((one) => isHeard(one) && !isFailing(one) && !one.follows)
+  // If they fail instead, a comparison of their requests must make room for one of the failure.
+  const hasLostSymptom = (one: KnownUnit): boolean =>
+    symptom === 'failure' ? !isFailing(one) && !one.follows : isDown(one) || !one.comparison
+  const recovered = untouched.filter((one) => isHeard(one) && hasLostSymptom(one))
   return 2 * recovered.length > Math.max(untouched.length, others.size - 1)
 }
 
-function noteRestarts(before: Comparison, replicas: readonly KnownUnit[], nowMs: Ms): Comparison {
-  const second = findAttempt(replicas, 'approved', before.changeId)
-  if (second !== undefined) {
-    const health = second.comparison?.health
-    const restartedAt = health === 'starting' ? nowMs : (before.restartedAt ?? nowMs)
-    const relapse = before.relapse ?? { at: nowMs, afterMs: nowMs - restartedAt }
-    return {
-      ...before,
-      restartedAt,
-      isSecondHealthy: health === 'healthy',
-      relapse: health === 'failing' ? relapse : undefined,
-    }
+function noteRestarts(
+  { changeId, symptom }: Comparison,
+  phase: AfterRecovery,
+  replicas: readonly KnownUnit[],
+  nowMs: Ms,
+): AfterRecovery {
+  const { well } = phase
+  const known = phase.kind === 'recovered' ? undefined : phase.restartedAt
+  const { health } = findAttempt(replicas, 'approved', changeId)?.comparison ?? {}
+  if (health !== undefined) {
+    // A program's time runs from the end of its start. With requests, `starting` only means that they show nothing yet.
+    const restartedAt = health === 'starting' && symptom === 'failure' ? nowMs : (known ?? nowMs)
+    if (health !== 'failing')
+      return { kind: 'restarted', well, restartedAt, isHealthy: health === 'healthy' }
+    if (phase.kind === 'relapsed') return { ...phase, restartedAt }
+    return { kind: 'relapsed', well, restartedAt, at: nowMs, afterMs: nowMs - restartedAt }
   }
+  if (phase.kind === 'relapsed' || symptom === 'requests') return phase
   // A supervisor's restart after a crash or a failed probe is a second attempt too.
   const failed = replicas
     .flatMap((one) => (loopOf(one) ? endedRunsOf(one) : one.problem?.kind === 'failing' ? one : []))
-    .find(({ startedAt }) => startedAt > (before.well?.from ?? Infinity))
-  if (failed === undefined || before.relapse !== undefined) return before
+    .find(({ startedAt }) => startedAt > well.from)
+  if (failed === undefined) return phase
   const afterMs = failed.revision === 0 ? 0 : failed.heardAt - failed.revisionSince
-  return { ...before, relapse: { at: nowMs, afterMs } }
+  return { kind: 'relapsed', well, restartedAt: known, at: nowMs, afterMs }
 }
 
 function weigh(
-  comparison: Comparison,
+  before: Comparison,
+  phase: AfterRecovery,
   nowMs: Ms,
   firstAttempt: 'running' | 'ended',
-): Comparison | Outcome | 'void' {
-  const { well, relapse, restartedAt = Infinity, watchMs } = comparison
-  if (well === undefined) return 'void'
-  if (relapse === undefined) {
-    if (nowMs <= restartedAt + watchMs) return comparison
-    return comparison.isSecondHealthy === true ? 'restarted' : 'void'
+): Progress {
+  const { symptom, watchMs } = before
+  const { well } = phase
+  const goesOn = { ...before, phase }
+  switch (phase.kind) {
+    case 'recovered':
+      return symptom === 'requests' && nowMs > well.from + watchMs ? 'void' : goesOn
+    case 'restarted':
+      if (nowMs <= phase.restartedAt + watchMs) return goesOn
+      return phase.isHealthy ? 'restarted' : 'void'
+    case 'relapsed': {
+      const hasLead =
+        well.to - well.from >= Math.max(provenMs, lead.times * phase.afterMs + lead.ms)
+      if (firstAttempt === 'ended') return hasLead ? 'confirmed' : 'void'
+      return hasLead && well.to >= phase.at + lead.afterRelapseMs[symptom] ? 'confirmed' : goesOn
+    }
   }
-  const hasLead = well.to - well.from >= Math.max(provenMs, lead.times * relapse.afterMs + lead.ms)
-  if (firstAttempt === 'ended') return hasLead ? 'confirmed' : 'void'
-  return hasLead && well.to >= relapse.at + reportedWithinMs ? 'confirmed' : comparison
 }
 
-/** Returns the replica that should restart with the approved values now. If no other does, the first one does. */
+/** Returns the replica that should restart with the approved values now. If no other fails, the first one does. */
 export function chooseSecond(
-  { first, well, restartedAt, relapse, watchMs }: Comparison,
+  { first, phase, symptom, watchMs }: Comparison,
   replicas: readonly KnownUnit[],
 ): KnownUnit | undefined {
-  if (well === undefined || (restartedAt ?? relapse) !== undefined) return undefined
-  const wellMs = well.to - well.from
+  if (phase.kind !== 'recovered') return undefined
+  const wellMs = phase.well.to - phase.well.from
   // If a dependency has just returned, the others need no restart.
   if (wellMs < reportedWithinMs) return undefined
-  return chooseReplica(replicas) ?? (wellMs >= watchMs ? first : undefined)
+  if (symptom === 'requests' && replicas.some(isTakingTurn)) return undefined
+  const mayBeFirst = symptom === 'failure' && wellMs >= watchMs
+  return chooseReplica(replicas, symptom) ?? (mayBeFirst ? first : undefined)
 }

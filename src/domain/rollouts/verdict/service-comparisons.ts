@@ -1,7 +1,6 @@
 /** The comparisons of one service: which change is tested next, what has come out, and what each replica is told. */
 import type { Hex16, Ms } from '../../../core/approval/index.js'
 import { maxOf } from '../../../base/lists.js'
-import { isDown } from '../accidents.js'
 import type { KnownUnit, Turn } from '../types.js'
 import {
   advanceComparison,
@@ -9,8 +8,12 @@ import {
   chooseReplica,
   chooseSecond,
   findAttempt,
+  isRestarting,
+  offersAmong,
+  symptomOf,
   type Comparison,
   type Outcome,
+  type Symptom,
 } from './comparison.js'
 import type { Context } from './decide.js'
 
@@ -34,18 +37,44 @@ export interface Candidate {
   readonly until: Ms
   /** The replicas that it has reached. */
   readonly replicas: readonly KnownUnit[]
+  /** Set if their requests surely do worse than before it. */
+  readonly raisedSince: Ms | undefined
+}
+
+interface Result {
+  readonly outcome: Outcome
+  readonly symptom: Symptom
+  readonly at: Ms
+}
+
+/** True while a replica still has earlier values. */
+function isAnyTrying(replicas: readonly KnownUnit[]): boolean {
+  return replicas.some(({ presence, problem, comparison }) => {
+    const isUnderWay = comparison?.health === 'starting' || comparison?.health === 'healthy'
+    const isFailing = presence !== 'left' && problem?.kind === 'failing'
+    return comparison?.kind === 'earlier' && isUnderWay && isFailing
+  })
+}
+
+/** A restart must not turn some errors into an outage. So another replica must serve, and no other may be restarting. */
+function maySpareOne(replicas: readonly KnownUnit[]): boolean {
+  const isBusy = ({ presence, turn, comparison }: KnownUnit): boolean =>
+    presence === 'reporting' &&
+    (turn !== undefined || comparison?.changeId !== undefined || comparison?.kind === 'returning')
+  return offersAmong(replicas, 'requests').length > 1 && !replicas.some(isBusy)
 }
 
 export class ServiceComparisons {
   #running: Comparison | undefined
-  readonly #results = new Map<Hex16, { readonly outcome: Outcome; readonly at: Ms }>()
+  readonly #results = new Map<Hex16, Result>()
   /** For each change, the run that has last declined it. */
   readonly #declinedBy = new Map<Hex16, string>()
-  #offeredAt: Ms = -Infinity
+  readonly #offeredAt: Record<Symptom, Ms> = { failure: -Infinity, requests: -Infinity }
   #order: { readonly unit: string; readonly turn: Turn } | undefined
   /** The replica whose attempt has shown nothing, until another comparison is ordered. */
   #voided: string | undefined
   #size = 0
+  #isAnyRestarting = false
   /** The change of which a comparison was last wanted, while that is possible. */
   #wanted: Hex16 | undefined
 
@@ -66,9 +95,15 @@ export class ServiceComparisons {
   /** An offer shows that the replicas can compare, even while no change may be tested. */
   noteOffers({ replicas }: Candidate): void {
     const declined = new Set(this.#declinedBy.values())
-    for (const unit of replicas)
-      if (unit.comparison && !declined.has(runOf(unit)) && unit.problem?.kind !== 'silent')
-        this.#offeredAt = Math.max(this.#offeredAt, unit.heardAt)
+    const able = replicas.filter(
+      (unit) => unit.comparison && !declined.has(runOf(unit)) && unit.problem?.kind !== 'silent',
+    )
+    const { length: raised } = offersAmong(able, 'requests')
+    for (const unit of able) {
+      const symptom = symptomOf(unit)
+      if (symptom === 'failure' || raised > 1)
+        this.#offeredAt[symptom] = Math.max(this.#offeredAt[symptom], unit.heardAt)
+    }
   }
 
   /** Follows the attempts in the reports. */
@@ -76,16 +111,18 @@ export class ServiceComparisons {
     if (!candidates.some(({ changeId }) => changeId === this.#running?.changeId))
       this.#running = undefined
     this.#size = maxOf([0, ...candidates.map(({ replicas }) => replicas.length)])
+    this.#isAnyRestarting = candidates.some(({ replicas }) => replicas.some(isRestarting))
     this.#order = undefined
     for (const candidate of candidates) this.#observeChange(candidate, nowMs)
   }
 
-  #observeChange({ changeId, until, replicas }: Candidate, nowMs: Ms): void {
-    const first = findAttempt(this.#willing(changeId, replicas).filter(isDown), 'earlier', changeId)
+  #observeChange(candidate: Candidate, nowMs: Ms): void {
+    const { changeId, replicas } = candidate
+    const first = findAttempt(this.#willing(changeId, replicas), 'earlier', changeId)
     // An attempt shows in the reports for a while after its outcome.
-    const isSettled = nowMs < (this.#results.get(changeId)?.at ?? -Infinity) + repeatAfterMs
-    if (first !== undefined && !isSettled && this.#voided !== first.unit)
-      this.#running ??= beginComparison(first, replicas, { changeId, until, nowMs })
+    const isNew = first && !this.#isSettled(changeId, symptomOf(first), nowMs)
+    if (isNew && this.#voided !== first.unit)
+      this.#running ??= beginComparison(first, replicas, { ...candidate, nowMs })
     if (this.#running?.changeId !== changeId) return
     const next = advanceComparison(this.#running, replicas, nowMs)
     if (typeof next === 'object') {
@@ -93,16 +130,28 @@ export class ServiceComparisons {
       this.#tell(chooseSecond(next, replicas), { compared: changeId })
       return
     }
-    const { first: tried } = this.#running
-    if (next === 'void') this.#voided = tried.unit
+    const { first: tried, symptom } = this.#running
+    if (next === 'void' && symptom === 'failure') this.#voided = tried.unit
     // One replica may have a bad node or bad luck, so a second is asked before the nodes decide without a comparison.
     else if (next === 'declined' && !this.#declinedBy.has(changeId))
       this.#declinedBy.set(changeId, runOf(tried))
     else {
-      this.#results.set(changeId, { outcome: next, at: nowMs })
+      // Each attempt restarts a replica that serves, so one that has shown nothing is not repeated at once either.
+      const outcome = next === 'void' ? 'declined' : next
+      this.#results.set(changeId, { outcome, symptom, at: nowMs })
       this.#declinedBy.delete(changeId)
     }
     this.#running = undefined
+  }
+
+  #testedAt(changeId: Hex16, symptom: Symptom): Ms | undefined {
+    const result = this.#results.get(changeId)
+    return result?.symptom === symptom ? result.at : undefined
+  }
+
+  #isSettled(changeId: Hex16, symptom: Symptom, nowMs: Ms): boolean {
+    const at = this.#testedAt(changeId, symptom)
+    return at !== undefined && nowMs < at + repeatAfterMs
   }
 
   #willing(changeId: Hex16, replicas: readonly KnownUnit[]): readonly KnownUnit[] {
@@ -115,35 +164,29 @@ export class ServiceComparisons {
       for (const id of memory.keys()) if (!changeIds.has(id)) memory.delete(id)
   }
 
-  /** A result from long before the present failure says nothing about it. */
-  stateOf(changeId: Hex16, harmedAt: Ms, nowMs: Ms): Context['comparison'] {
-    if (this.#running?.changeId === changeId) return 'running'
-    const results = [...this.#results].filter(([, { at }]) => at + repeatAfterMs >= harmedAt)
+  /** A result from long before the present harm says nothing about it, and nor does one about the other symptom. */
+  stateOf(changeId: Hex16, symptom: Symptom, harmedAt: Ms, nowMs: Ms): Context['comparison'] {
+    if (this.#running?.changeId === changeId && this.#running.symptom === symptom) return 'running'
+    const results = [...this.#results].filter(
+      ([, result]) => result.symptom === symptom && result.at + repeatAfterMs >= harmedAt,
+    )
     const own = results.find(([id]) => id === changeId)?.[1].outcome
     if (own === 'declined') return 'none'
-    const isAble = this.isRunning || results.length > 0 || nowMs < this.#offeredAt + offerCountsMs
+    const isAble =
+      this.isRunning || results.length > 0 || nowMs < this.#offeredAt[symptom] + offerCountsMs
     return own ?? (isAble ? 'offered' : 'none')
   }
 
   /** Orders the next comparison. The changes that have waited longest for one go first, and of those the newest. */
-  orderOneOf(suspects: readonly Candidate[], nowMs: Ms): void {
-    const testedAt = ({ changeId }: Candidate): Ms => this.#results.get(changeId)?.at ?? 0
+  orderOneOf(suspects: readonly Candidate[], symptom: Symptom, nowMs: Ms): void {
+    const testedAt = ({ changeId }: Candidate): Ms => this.#testedAt(changeId, symptom) ?? 0
     const [next] = suspects.toReversed().sort((a, b) => testedAt(a) - testedAt(b))
     if (next === undefined || this.isRunning) return
     this.#wanted = next.changeId
-    if (this.#results.has(next.changeId) && nowMs < testedAt(next) + repeatAfterMs) return
-    const isBusy = next.replicas.some((unit) => {
-      if (unit.presence === 'left') return false
-      const { kind, health } = unit.comparison ?? {}
-      return (
-        kind === 'earlier' &&
-        (health === 'starting' || health === 'healthy') &&
-        unit.problem?.kind === 'failing'
-      )
-    })
-    if (isBusy) return
+    if (this.#isSettled(next.changeId, symptom, nowMs) || isAnyTrying(next.replicas)) return
+    if (symptom === 'requests' && !maySpareOne(next.replicas)) return
     this.#voided = undefined
-    this.#tell(chooseReplica(this.#willing(next.changeId, next.replicas)), {
+    this.#tell(chooseReplica(this.#willing(next.changeId, next.replicas), symptom), {
       compared: next.changeId,
       triesEarlier: true,
     })
@@ -154,16 +197,18 @@ export class ServiceComparisons {
     if (unit !== undefined && this.#order?.unit === unit.unit) return this.#order.turn
     const { min, perReplica, max } = askAgainMs
     const { kind, changeId } = unit?.comparison ?? {}
-    if (changeId === undefined) {
+    if (unit === undefined || changeId === undefined) {
       if (!this.isExpected) return noComparison
       return { state: 'wait', askAgainMs: Math.min(max, min + perReplica * this.#size) }
     }
     const { outcome, at = 0 } = this.#results.get(changeId) ?? {}
     const isNeeded =
       this.#running?.changeId === changeId
-        ? kind === 'approved' || this.#running.first.unit === unit?.unit
+        ? kind === 'approved' || this.#running.first.unit === unit.unit
         : outcome === 'confirmed' && nowMs < at + rollbackComesMs
-    return isNeeded ? { state: 'wait', askAgainMs: min } : noComparison
+    // To go back is a restart too.
+    const mustServe = kind === 'earlier' && symptomOf(unit) === 'requests' && this.#isAnyRestarting
+    return isNeeded || mustServe ? { state: 'wait', askAgainMs: min } : noComparison
   }
 
   #tell(unit: KnownUnit | undefined, order: Pick<Turn, 'compared' | 'triesEarlier'>): void {

@@ -5,6 +5,7 @@ import { provenMs } from '../services.js'
 import { isEvidence } from '../stage-evidence.js'
 import { isReached } from '../standing.js'
 import type { VerdictKind } from '../types.js'
+import type { Symptom } from './comparison.js'
 import {
   decideAfterRollback,
   decideVerdict,
@@ -63,7 +64,9 @@ export class ServiceVerdicts {
       )
     }
     const suspects = findings.filter((one) => this.#needsTest(one, sight))
-    this.comparisons.orderOneOf(suspects.map(candidateOf), nowMs)
+    const failing = suspects.filter(({ requests }) => requests === undefined)
+    if (failing.length > 0) this.comparisons.orderOneOf(failing.map(candidateOf), 'failure', nowMs)
+    else this.comparisons.orderOneOf(suspects.map(candidateOf), 'requests', nowMs)
     return findings
   }
 
@@ -91,14 +94,11 @@ export class ServiceVerdicts {
     }
     const past = this.#past.get(changeId) ?? { outageAt: -Infinity, forwardSince: undefined }
     this.#past.set(changeId, past)
-    const comparison =
+    const stateOf = (symptom: Symptom, harmedAt: Ms): Context['comparison'] =>
       entry.protection === 'none' && mayHaveRunWithout(entry, sight)
-        ? this.comparisons.stateOf(
-            changeId,
-            Math.min(row.harmedAt, requests?.since ?? Infinity),
-            nowMs,
-          )
+        ? this.comparisons.stateOf(changeId, symptom, harmedAt, nowMs)
         : 'none'
+    const comparison = stateOf('failure', row.harmedAt)
     const canCompare = comparison !== 'none'
     const kind = decideVerdict(row, {
       ...entry,
@@ -114,14 +114,20 @@ export class ServiceVerdicts {
     // An outage may reach the replicas with the change last, or leave them first.
     const isEarly = nowMs < (past.forwardSince ?? -Infinity) + reportedWithinMs
     const selection = selectionAfter(kind, row, past, nowMs)
-    const byRequests = requests && readRequests(requests, kind, { ...entry, comparison })
-    if (byRequests !== undefined) return { ...entry, kind: byRequests, canCompare, selection }
+    if (requests !== undefined) {
+      const ofRequests = stateOf('requests', requests.since ?? nowMs)
+      const byRequests = readRequests(requests, kind, { ...entry, comparison: ofRequests })
+      if (byRequests !== undefined && (comparison !== 'running' || isDecisive(byRequests)))
+        return { ...entry, kind: byRequests, canCompare: ofRequests !== 'none', selection }
+    }
     return { ...entry, requests: undefined, kind: isEarly ? 'early' : kind, canCompare, selection }
   }
 
   #needsTest(finding: Finding, sight: Sight): boolean {
     const { kind, row, survey, replicas } = finding
     if (!isTestable(finding) || !mayHaveRunWithout(finding, sight)) return false
+    // These replicas still serve, so an outcome holds for as long as the same harm lasts.
+    if (finding.requests !== undefined) return kind === 'untested'
     // A replica that was healthy until it took the change may have another reason to fail than the others.
     if (kind === 'alike') return row.harm !== 'none' && !hadRunWell(replicas, row.harmedAt)
     const { outageAt = -Infinity } = this.#past.get(survey.change.changeId) ?? {}
@@ -138,12 +144,17 @@ const isTestable = ({ survey, protection }: Entry): boolean =>
 const mayHaveRunWithout = ({ row, isNewcomer, survey }: Entry, { listensSince }: Sight): boolean =>
   ((row.hasRunWithout || row.failed.length === 0) && !isNewcomer) || survey.change.at < listensSince
 
-function candidateOf({ survey, replicas, row }: Entry): Candidate {
+function candidateOf({ survey, replicas, row, requests }: Entry): Candidate {
   const { changeId, until = Infinity } = survey.change
   // A replica that failed before the change could show nothing, so those that have failed since make the attempts.
   const isTelling = row.isLatest ? isEvidence : isReached
   const present = replicas.filter((one) => isTelling(one) && !one.unit.isReplaced)
-  return { changeId, until, replicas: present.map(({ unit }) => unit) }
+  return {
+    changeId,
+    until,
+    replicas: present.map(({ unit }) => unit),
+    raisedSince: requests?.since,
+  }
 }
 
 function isOutage(kind: VerdictKind, row: Row): boolean {

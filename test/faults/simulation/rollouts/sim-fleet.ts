@@ -24,6 +24,7 @@ export interface Identity {
   readonly isBad: (changes: readonly string[], replica: Replica) => boolean
   /** Says whether a replica that runs with these values fails at the moment. */
   readonly failsNow?: (load: Load) => boolean
+  readonly answers?: Behaviour['answers']
 }
 
 /** A place in the fleet, which one process after another fills. */
@@ -93,6 +94,7 @@ export class SimFleet {
     for (const replica of this.replicas) {
       if (index > this.#index) void replica.process?.follow()
       replica.process?.program.examine()
+      replica.process?.program.serve()
       if (replica.process === null && nowMs >= replica.startsAtMs) this.#start(replica)
     }
     this.#index = index
@@ -129,6 +131,7 @@ export class SimFleet {
       switchMs: 0,
       harms: (settings) => isBad([...settings.values()], replica),
       isBroken: (load) => replica.isBroken || this.#identity.failsNow?.(load) === true,
+      answers: (load) => this.#identity.answers?.(load),
     })
     void replica.process.start()
   }

@@ -3,7 +3,7 @@ import type { Stage } from '../../../../src/core/approval/index.js'
 import type { Reach } from '../../../../src/domain/rollouts/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import type { ProposeFields } from '../../../support/state-machine/harness.js'
-import type { Load } from '../units/sim-program.js'
+import type { Behaviour, Load } from '../units/sim-program.js'
 import { SimCluster } from './sim-cluster.js'
 import { hasChange, SimFleet, type Habits, type Replica } from './sim-fleet.js'
 import { SimLink } from './sim-link.js'
@@ -30,6 +30,7 @@ export class SimShop {
   /** Says whether a replica that starts with these changes fails. */
   isBad: (changes: readonly string[], replica: Replica) => boolean = () => false
   failsNow: (load: Load) => boolean = () => false
+  answers: Behaviour['answers']
   /** Says whether a replica has crashed with a change that is rolled back. It then takes that rollback without a turn. */
   mayHurry: (replica: Replica) => boolean = () => false
   /** The replicas that were serving until they were given values that do not work. */
@@ -49,6 +50,7 @@ export class SimShop {
         prefix: prefixes[service],
         isBad: (changes, replica) => this.isBad(changes, replica),
         failsNow: (load) => service === 'shop' && this.failsNow(load),
+        answers: (load) => (service === 'shop' ? this.answers?.(load) : undefined),
       })
     this.fleets = {
       shop: fleetOf('shop'),

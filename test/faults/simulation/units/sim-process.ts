@@ -213,7 +213,8 @@ export class SimProcess {
           const [report] = 'units' in request ? request.units : []
           if (report === undefined || !this.#isConnected()) return Promise.reject(unreachable)
           // The reporter draws the name of its run at random, and a seed must repeat.
-          this.#around.send((this.lastReport = { ...report, run }))
+          const requests = this.program.requests()
+          this.#around.send((this.lastReport = { ...report, run, ...(requests && { requests }) }))
           return Promise.resolve()
         },
       },

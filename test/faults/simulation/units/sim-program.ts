@@ -1,4 +1,5 @@
 /** The program of a simulated unit. It answers as the library, `exec` or the file agent does, and chooses no values. */
+import type { RequestCounts } from '../../../../src/core/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
 import {
   isUnset,
@@ -37,6 +38,8 @@ export interface Behaviour {
   harms(settings: Settings): boolean
   /** It fails now for a reason that may pass. */
   isBroken?(load: Load): boolean
+  /** Returns what it has answered in one step of the simulation, if it counts requests. */
+  answers?(load: Load): Required<RequestCounts> | undefined
   /** The unit hands these values over, or names them as what to fall back to. */
   given?(settings: Settings, reason: Step['reason']): void
   interrupted?(): void
@@ -86,6 +89,7 @@ export class SimProgram implements Program {
   #isSpent = false
   #isInTurn = false
   #wasHealthy = false
+  #requests: Required<RequestCounts> | undefined
 
   constructor(behaviour: Behaviour, process: Process) {
     this.#behaviour = behaviour
@@ -138,6 +142,23 @@ export class SimProgram implements Program {
     if (this.running === this.loading || (kind === 'library' && !this.#isInTurn))
       return isHealthyNow ? 'healthy' : 'failing'
     return this.#wasHealthy && (isHealthyNow || kind === 'exec') ? 'starting' : 'unready'
+  }
+
+  requests(): RequestCounts | undefined {
+    return this.#requests
+  }
+
+  /** Answers the requests of one step of the simulation. */
+  serve(): void {
+    const { loading, running } = this
+    const added = loading && loading === running ? this.#behaviour.answers?.(loading) : undefined
+    if (added === undefined) return
+    const { total = 0, errors = 0, durations = [] } = this.#requests ?? {}
+    this.#requests = {
+      total: total + added.total,
+      errors: errors + added.errors,
+      durations: added.durations.map((count, at) => count + (durations[at] ?? 0)),
+    }
   }
 
   delays(): { readonly delayMs: number; readonly spreadMs: number } {
