@@ -19,6 +19,7 @@ export class IncidentScene extends Scene {
   readonly units = new Map<string, KnownUnit>()
   readonly fleet: Fleet
   readonly survey: IncidentSurvey
+  readonly #responders: UnitResponder[] = []
   readonly #sent: Statement[] = []
 
   constructor(level = 16) {
@@ -41,6 +42,7 @@ export class IncidentScene extends Scene {
         ),
       isComplete: () => true,
       deliveries: () => machine.reads.deliveries(),
+      findings: () => this.#responders[0],
     }
     this.survey = new IncidentSurvey(this.fleet, machine.reads)
     const listeners: AppliedListener[] = []
@@ -51,7 +53,7 @@ export class IncidentScene extends Scene {
       return applied
     }
     for (const n of [1, 2]) {
-      new UnitResponder({
+      const responder = new UnitResponder({
         nodeId: `node-${n}`,
         key: signerOf(`detector-${n}`),
         mode: 'watch',
@@ -71,7 +73,9 @@ export class IncidentScene extends Scene {
         },
         timeSlices: { run: (steps) => Promise.resolve(atOnce(steps)) },
         log: { info: () => undefined, warn: () => undefined },
-      }).start()
+      })
+      responder.start()
+      this.#responders.push(responder)
     }
   }
 

@@ -74,11 +74,7 @@ export function define(command: Command, open: OpenSession): void {
           revision: found.revision,
         },
         () => [
-          ...wholeChangeLines(
-            { ...found, ...units, trigger: incident?.value.trigger },
-            sheet,
-            person,
-          ),
+          ...wholeChangeLines({ ...found, ...units, incident: incident?.value }, sheet, person),
           ...others.flatMap((other) => [
             '',
             style.bold(`An approval of ${shortId(changeId)} also covers this change:`),

@@ -25,6 +25,9 @@ import { badSignalsOf } from '../incidents/bad-signals.js'
 import { ratificationText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
 import { readServicesStatus, servicesLine, troubleJson, troubleLines } from './trouble.js'
+import { readStages, stageLines } from './stages.js'
+import { pushAll } from '../../base/lists.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
 import { anonymousLogAccess } from '../audit/trust.js'
 import { openLogWarning, restrictionsIfKnown } from './open-log.js'
 import { plainJson } from '../present/plain-json.js'
@@ -93,6 +96,7 @@ export function define(command: Command, open: OpenSession): void {
       hasLeader,
     })
     const { trouble } = services
+    const stages = await readStages(client, newestOf(known)?.rollouts ?? [], { local: !hasLeader })
     const left = hasLeader ? await leftKeysIfKnown(session, known) : undefined
     output.result(
       {
@@ -108,6 +112,7 @@ export function define(command: Command, open: OpenSession): void {
         ...(ongoingIncidents.length > 0 && { ongoingIncidents }),
         ...(approvals.length > 0 && { standingApprovals: plainJson(approvals) }),
         ...(temporary.length > 0 && { temporaryChanges: plainJson(temporary) }),
+        ...(stages.length > 0 && { adoptions: stages }),
         ...(trouble.length > 0 && { trouble: trouble.map(troubleJson) }),
         ...(left && { leftKeys: left.keys.map(({ person, keyId }) => ({ person, keyId })) }),
         ...(mayRaise && { raise: raiseOffer }),
@@ -122,6 +127,7 @@ export function define(command: Command, open: OpenSession): void {
         ...humanLines(answers, names, {
           style: output.style,
           nowMs: environment.wallMs(),
+          stages,
           // Where there is trouble, its steps say which rollback would help.
           offersRollback: hasLeader && trouble.length === 0,
         }),
@@ -173,16 +179,20 @@ interface Shown {
   readonly style: Style
   readonly nowMs: number
   readonly offersRollback: boolean
+  readonly stages: readonly Adoption[]
 }
+
+const newestOf = (known: readonly StatusView[]): StatusView | undefined =>
+  known.toSorted((a, b) => b.appliedIndex - a.appliedIndex)[0]
 
 /** `names` has the node of each address, for those that do not answer. */
 function humanLines(
   answers: readonly NodeAnswer<StatusView>[],
   names: ReadonlyMap<string, string>,
-  { style, nowMs, offersRollback }: Shown,
+  { style, nowMs, offersRollback, stages }: Shown,
 ): string[] {
   const known = answers.flatMap(({ answer }) => answer ?? [])
-  const first = [...known].sort((a, b) => b.appliedIndex - a.appliedIndex)[0]
+  const first = newestOf(known)
   const leader = known.find(({ role }) => role === 'leader')
   const lag = new Map(leader?.peers.map((peer) => [peer.nodeId, lagText(peer)]))
   const rows = answers.map(({ address, answer: status, error }) =>
@@ -230,6 +240,8 @@ function humanLines(
   for (const { changeId, title, ...rollout } of first?.rollouts ?? []) {
     const name = `change ${shortId(changeId)} "${escapeLine(title)}"`
     lines.push(`${name} ${rolloutText(rollout, { style, nowMs })}`)
+    const adoption = stages.find((one) => one.changeId === changeId)
+    if (adoption !== undefined) pushAll(lines, stageLines(adoption, style))
     if (offersRollback) lines.push(`  If it does harm: countersign rollback ${shortId(changeId)}`)
   }
   for (const peer of leader?.peers ?? []) {

@@ -1,5 +1,6 @@
 import { isOpen, isStandingPath, restoreId, unitReportsTrigger } from '../../core/approval/index.js'
-import { keepsRunningText } from '../../domain/wording/documents/index.js'
+import { readEvidence } from '../../domain/incidents/index.js'
+import { keepsRunningText, quotedCounts } from '../../domain/wording/documents/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
   findingsOfChecks,
@@ -23,13 +24,19 @@ import {
   shownState,
   findingsOfTrials,
 } from '../../domain/wording/review/index.js'
-import type { ActionView, ChangeView, DecisionView } from '../../domain/queries/index.js'
+import type {
+  ActionView,
+  ChangeView,
+  DecisionView,
+  IncidentView,
+} from '../../domain/queries/index.js'
 import type { OpenChange, UnitsOfChange } from '../../client/changes/index.js'
-import { openReport } from '../../client/api/index.js'
+import { openEvidence, openReport } from '../../client/api/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { adoptionLine } from './adoption.js'
+import { requestLines } from './requests.js'
 import { stragglerLines } from './stragglers.js'
 import { checkSection } from './checks.js'
 import { conversationLines, pathCommentLines } from './conversation.js'
@@ -188,15 +195,17 @@ function rollbackWriteLines({ rollbackWrites, reviewed }: OpenChange, style: Sty
   ]
 }
 
-function causeText(trigger: string, changeId: string): string {
+function causeText({ trigger = '', detections }: IncidentView, changeId: string): string {
+  const detection = detections.find((one) => one.trigger === unitReportsTrigger)
+  const counts = detection && quotedCounts(readEvidence(openEvidence(detection)))
   const cause =
     trigger === unitReportsTrigger
-      ? 'replicas failed with it'
+      ? escapeLine(counts ?? 'replicas failed with it')
       : `the metric ${escapeLine(trigger)} went bad`
   return `${cause}: countersign incident show ${shortId(changeId)}`
 }
 
-type ShownChange = OpenChange & UnitsOfChange & { readonly trigger?: string | undefined }
+type ShownChange = OpenChange & UnitsOfChange & { readonly incident?: IncidentView | undefined }
 
 export function wholeChangeLines(
   found: ShownChange,
@@ -248,7 +257,7 @@ function stateLines(
   options: SheetOptions,
 ): string[] {
   const { style, nowMs, detail } = options
-  const { change, trigger } = found
+  const { change, incident } = found
   const { state, openedAt, activation, closed, openDeadline, useDeadline } = change
   const counted = activation?.counted.map(({ person }) => escapeLine(person)) ?? []
   const byHand = activation?.mode === 'manual' ? ' (activated by hand)' : ''
@@ -265,7 +274,9 @@ function stateLines(
       fact('active', `at index ${activation.index}, ${timeText(activation.at)}${byHand}`),
     approvers.length < counted.length && fact('approved by', counted.join(', ')),
     undone && fact('rolled back', `at index ${undone.index}, ${timeText(undone.at)}${by}`),
-    undone && trigger !== undefined && fact('cause', causeText(trigger, change.changeId)),
+    undone &&
+      incident?.trigger !== undefined &&
+      fact('cause', causeText(incident, change.changeId)),
     running !== undefined && fact('', style.yellow(running)),
     unitLines(found, style, nowMs),
     state === 'OPEN' && openDeadline !== undefined && fact('open until', timeText(openDeadline)),
@@ -290,6 +301,7 @@ function unitLines({ adoption, recovered }: UnitsOfChange, style: Style, nowMs: 
     ...recovery,
     ...fact('replicas', adoptionLine(adoption, { style, nowMs })),
     ...(waitsFor === undefined ? [] : fact('waiting', waitsFor)),
+    ...requestLines(adoption, style),
     ...nextStepTexts(adoption).flatMap((text, at) => fact(at === 0 ? 'next' : '', text)),
     ...titled('', stragglerLines(adoption.stragglers)),
   ]

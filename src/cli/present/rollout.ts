@@ -4,6 +4,7 @@ import { shortId } from '../../base/short-id.js'
 import {
   curedText,
   describeRollback,
+  forecastTexts,
   isExplainedByUnits,
   nextStagePhrase,
   plainText,
@@ -139,7 +140,7 @@ function names(people: readonly string[]): string {
 }
 
 export function nodeWarningLines(
-  view: Pick<ChangeView, 'warnings' | 'timing'> | undefined,
+  view: Pick<ChangeView, 'warnings' | 'timing' | 'forecast'> | undefined,
   style: Style,
   risk?: Json,
 ): string[] {
@@ -152,7 +153,8 @@ export function nodeWarningLines(
         `${isTrueCopyText(text) ? 'Checked' : style.yellow('warning')}: ${escapeLine(text)}`,
     )
   const timing = view && timingText(view)
-  return timing === undefined ? warnings : [`Timing: ${timing}`, ...warnings]
+  const watched = forecastTexts(view ?? {}).map((text) => `Watched: ${text}`)
+  return [...(timing === undefined ? [] : [`Timing: ${timing}`]), ...watched, ...warnings]
 }
 
 export function ungrantedPlanLines(

@@ -99,5 +99,6 @@ interface Supervised {
   readonly readBefore?: readonly (readonly string[])[] | undefined
   /** True if a change only sends the program a signal, and no local port serves it. */
   readonly isOnlySignalled: boolean
+  readonly hasNoHealthCheck?: boolean
   readonly readMode?: ReadMode
 }

@@ -265,6 +265,7 @@ export class UnitSource {
       key,
       reader,
       isOnlySignalled: supervised?.isOnlySignalled,
+      hasNoHealthCheck: supervised ? supervised.hasNoHealthCheck : health === undefined,
       everyMs: report === true ? undefined : report.everyMs,
       health: health && { ask: health },
       ...(healthChanged && { healthChanged }),

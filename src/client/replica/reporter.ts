@@ -42,6 +42,7 @@ export interface ReporterOptions {
   readonly reads: readonly string[]
   readonly readMode?: ReadMode | undefined
   readonly isOnlySignalled?: boolean | undefined
+  readonly hasNoHealthCheck?: boolean | undefined
   /** The image or version that the program runs. */
   readonly artifact?: string | undefined
   /** Without a key the reports are plain, which only an edge on the same machine accepts. */
@@ -128,6 +129,7 @@ export class Reporter {
       artifact: artifactOf(options.artifact ?? '') || undefined,
       readMode: options.readMode && fitReadMode(options.readMode),
       isOnlySignalled: ifTrue(options.isOnlySignalled),
+      hasNoHealthCheck: ifTrue(options.hasNoHealthCheck),
     })
   }
 

@@ -62,6 +62,8 @@ export interface ReportDetails {
   readonly isOnlySignalled?: boolean
   /** It has written its files, and does not know whether its program has loaded them. No rollout depends on it. */
   readonly isOnlyWritten?: boolean
+  /** It has no health check, so its silence about problems says little. No rollout depends on it. */
+  readonly hasNoHealthCheck?: boolean
   /** When it noticed that its files were edited or deleted. No rollout depends on it. */
   readonly driftedAt?: Ms
   /** How the health check has failed, while its program is still within its time to start. No rollout depends on it. */

@@ -87,6 +87,7 @@ async function supervise(options: RunOptions, port: LocalPort | undefined): Prom
         restarts: restarts || port !== undefined,
         takesTurns: options.spreadMs !== 0,
         isOnlySignalled: !isDelivered,
+        hasNoHealthCheck: options.health === undefined,
         readMode: {
           kind: 'environment',
           hasIdentity: options.identity !== undefined,

@@ -95,6 +95,8 @@ export function createReporter(
     reads,
     readMode,
     requests,
+    // The installer of a release learns from Kubernetes whether the pods are ready.
+    hasNoHealthCheck: health === undefined && isRunning === undefined,
     refused: warn,
     skipped: () => memory.skipped,
     everyMs: isOnce ? limits.reportEveryMsMax : undefined,

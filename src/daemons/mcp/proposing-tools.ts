@@ -45,7 +45,13 @@ import {
   type ClusterAccess,
 } from '../../client/changes/index.js'
 import { badInput, usage, ignoring, withAdvice } from '../../base/failures.js'
-import { needText, shownState, timingText, stageText } from '../../domain/wording/review/index.js'
+import {
+  needText,
+  shownState,
+  forecastTexts,
+  timingText,
+  stageText,
+} from '../../domain/wording/review/index.js'
 import { timeText } from '../../base/time-text.js'
 import { notSecretParameter, refuseSecretTexts, type FalseAlarms } from './false-alarms.js'
 import { changeArgument } from './reading-tools.js'
@@ -305,6 +311,7 @@ export function proposingTools(
         warnings: value.warnings,
         timing: timingText(value),
         arrival: value.arrival,
+        watchedBy: value.forecast && forecastTexts(value),
       }),
       ...(explanation && approvalsJson(explanation)),
       risk: previewedRisk(risk),

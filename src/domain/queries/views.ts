@@ -31,6 +31,7 @@ import type { Activation, EntryContent, MachineEvent } from '../../core/state-ma
 import type { CheckSummary, CheckView } from '../../core/state-machine/checks/standing.js'
 import type { ReadFilter } from './access/read-filter.js'
 import type { TrialSummary, TrialView } from './changes/trials-view.js'
+import type { Forecast } from '../rollouts/index.js'
 
 export interface EntryView {
   readonly path: Path
@@ -548,6 +549,8 @@ export interface ChangeView extends ChangeSummary, TemporaryFacts {
   readonly warnings?: readonly string[]
   /** For a standing approval: sentences on how long a choice without stages takes to reach all units. */
   readonly arrival?: readonly string[]
+  /** Set for an open change that running replicas read. Its figures move with their traffic. */
+  readonly forecast?: Forecast
   /** Set for an open change whose times need a word. */
   readonly timing?: TimingView
   /** The next `seq` that the person named in the query may use on this change. */
@@ -566,7 +569,10 @@ export interface DiffView {
 }
 
 /** The result of gRPC Preview, which runs the checks without writing. */
-export interface PreviewView extends Pick<ChangeView, 'warnings' | 'timing' | 'arrival'> {
+export interface PreviewView extends Pick<
+  ChangeView,
+  'warnings' | 'timing' | 'arrival' | 'forecast'
+> {
   readonly result:
     { readonly kind: 'accepted' } | { readonly kind: 'refused'; readonly refusal: Refusal }
   readonly diff: readonly DiffView[]

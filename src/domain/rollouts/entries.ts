@@ -46,6 +46,8 @@ export interface Run {
   wellMs: number
   hasTakenChange: boolean
   cure: Cure | undefined
+  /** The failure in its last word. A relay's word that it is silent leaves this as it is. */
+  lastFailure?: Problem | undefined
 }
 
 export interface Entry {
@@ -155,6 +157,7 @@ export function knownOf(entry: Entry): KnownUnit {
   }
   if (report.labels !== undefined) known.labels = report.labels
   if (problem !== undefined) known.problem = problem
+  if (problem?.kind === 'silent' && run.lastFailure !== undefined) known.diedOf = run.lastFailure
   if (trouble !== undefined) known.trouble = trouble
   if (run.follows !== undefined) known.follows = run.follows
   if (run.cure !== undefined) known.cure = run.cure

@@ -1,13 +1,13 @@
 /** Decides from the replicas' reports when a stage passes or fails, and which replica restarts next. */
 export type * from './types.js'
 export type * from './requests/types.js'
-export { requestCountsText } from './requests/explain.js'
-export { forecastErrorRate, msUntilNoticed } from './requests/forecast.js'
-export { warmUpMs } from './requests/replica-traffic.js'
 export { usualRequestsMin } from './requests/change-requests.js'
+export { errorShareText, requestCountsText } from './requests/explain.js'
+export { forecastErrorRate, msUntilNoticed } from './requests/forecast.js'
 export { HarmTests } from './requests/harm-tests.js'
 export { intervalMs, ReplicaTraffic, warmUpMs } from './requests/replica-traffic.js'
 export { trafficOf, type Traffic } from './requests/traffic.js'
+export { forecastFor, type PlannedChange } from './requests/watchers.js'
 export { evidenceMax, SequentialTest } from './requests/sequential-test.js'
 export { adoptionOf, firstOf } from './adoption.js'
 export { hasUnheardPlaces } from './places.js'
@@ -50,7 +50,13 @@ export { findOutsideCauses, isHeldByCallers } from './outside-causes.js'
 export { isOutweighed, type Register } from './weight.js'
 export { announcedMs, queueKeyOf, queueOf, turnAt, type Queue, type QueuedChange } from './queue.js'
 export { leftOutBy } from './left-out.js'
-export { driftedSince, serviceOf, takesAtRestart, whyUnready } from './known-unit.js'
+export {
+  driftedSince,
+  serviceOf,
+  shownProblemOf,
+  takesAtRestart,
+  whyUnready,
+} from './known-unit.js'
 export { detailsOf } from './report-labels.js'
 export { isProblemOlder } from './blame.js'
 export { isReached } from './standing.js'

@@ -1,6 +1,6 @@
 /** What follows from a replica's own words. */
 import type { Label, Revision } from '../../core/approval/index.js'
-import type { KnownUnit } from './types.js'
+import type { KnownUnit, Problem } from './types.js'
 
 /** True if new values reach its program only at the next start. */
 export const takesAtRestart = ({ isOnlySignalled, isRestartDue }: KnownUnit): boolean =>
@@ -50,3 +50,7 @@ export const serviceOf = (unit: KnownUnit): string => `${unit.person} ${roleOf(u
 
 /** Returns the name under which people know its service. */
 export const serviceNameOf = (unit: KnownUnit): string => unit.readMode?.service ?? unit.person
+
+/** Returns its problem as people see it. `exec` ends with its program, so silence after a failure is a death with a known reason. */
+export const shownProblemOf = ({ problem, diedOf }: KnownUnit): Problem | undefined =>
+  diedOf === undefined ? problem : { ...diedOf, kind: 'died' }

@@ -97,6 +97,9 @@ export class Service {
       const last = run.stops.length > 1 ? run.stops.at(-1)?.trouble : undefined
       if (last !== undefined && run.wellMs > settleMsOf(last)) run.stops = []
     }
+    const { problem } = entry
+    if (problem?.kind !== 'silent')
+      run.lastFailure = problem?.kind === 'failing' ? problem : undefined
     this.#noteRevision(entry)
     this.#noteHealth(entry, before)
   }

@@ -3,7 +3,7 @@ import type { Revision } from '../../core/approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { withFields } from '../../base/with-fields.js'
 import { asSeenFrom, withAhead } from './held-back.js'
-import { whyUnready } from './known-unit.js'
+import { shownProblemOf, whyUnready } from './known-unit.js'
 import type { Reach } from './reach.js'
 import type { KnownUnit, Straggler, Problem } from './types.js'
 
@@ -75,8 +75,16 @@ export function stragglerOf({ unit, state }: Standing): Straggler | undefined {
   const { person, revision, problem, heardAt, revisionSince } = unit
   const isOwn = problem?.kind === state
   const since = isOwn ? problem.since : state === 'unknown' ? heardAt : revisionSince
-  const straggler = { unit: unit.unit, person, state, revision, since }
-  const why = isOwn ? problem.why : state === 'pending' ? whyUnready(unit) : undefined
+  const shown = isOwn ? shownProblemOf(unit) : undefined
+  const straggler = {
+    unit: unit.unit,
+    person,
+    state: shown?.kind ?? state,
+    revision,
+    since,
+    ...(isOwn && unit.diedOf && { isGone: true }),
+  }
+  const why = isOwn ? shown?.why : state === 'pending' ? whyUnready(unit) : undefined
   return why === undefined ? straggler : withFields(straggler, { why })
 }
 

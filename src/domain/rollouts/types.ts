@@ -62,6 +62,8 @@ export interface KnownUnit extends Reader, ReportDetails {
   /** `unknown`: the node or edge that reports for it is silent. `unreporting`: it reads, and sends no reports. */
   readonly presence: 'reporting' | 'unknown' | 'unreporting' | 'left'
   readonly problem?: Problem
+  /** Set if it has fallen silent after it reported this failure. People see it as dead, and the rules as silent. */
+  readonly diedOf?: Problem
   /** What its problem, or its leaving, belongs to. */
   readonly trouble?: Trouble
   /** The earlier runs in its place that were stopped in quick succession, oldest first. They may have other names. */
@@ -85,6 +87,8 @@ export interface Straggler {
   readonly revision: Revision
   readonly since: Ms
   readonly why?: string
+  /** Set if it has died, and no new run has been heard. */
+  readonly isGone?: boolean
 }
 
 /** The answer to "is it live?" for one change. After its rollback, it is about the restored values. */

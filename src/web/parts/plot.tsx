@@ -25,6 +25,7 @@ export interface Plotted {
   readonly marks: readonly Mark[]
   /** It is drawn as a horizontal line, and is always in view. */
   readonly threshold?: number | undefined
+  readonly startsAtZero?: boolean
   /** True for a low plot without a time axis, under an axis that it shares with others. */
   readonly isStacked?: boolean
 }
@@ -101,6 +102,7 @@ function optionsOf(plotted: Plotted, element: HTMLElement): uPlot.Options {
     padding: isStacked ? [6, stackedInsetsPx.right, 6, 0] : [4, 8, 0, 0],
     scales: {
       x: { time: true, range: [from / 1000, to / 1000] },
+      ...(plotted.startsAtZero === true && { y: { range: rangeWith(0) } }),
       ...(threshold !== undefined && { y: { range: rangeWith(threshold) } }),
     },
     axes: [

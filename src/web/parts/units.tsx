@@ -19,9 +19,12 @@ import { Advice } from './advice.js'
 import { Badge, type Tone } from './badge.js'
 import { Panel } from './layout.js'
 import { clockText, dayText } from './moments.js'
+import { onDemand } from './on-demand.js'
 import { Table } from './table.js'
 import { Time, useBeat } from './time.js'
 import { UserText } from './user-text.js'
+
+const Requests = onDemand(async () => (await import('./requests.js')).Requests)
 
 /** Reports are not in the log, so no event tells of them. The page asks more often while it expects news. */
 const everyMs = { moving: 1000, settled: 5000 }
@@ -65,6 +68,9 @@ export function Units({
         <p key={text}>
           <Advice of={text} />
         </p>
+      ))}
+      {adoption.requests?.map((one, at) => (
+        <Requests key={at} of={one} />
       ))}
       <Stragglers label="Replicas without the values" of={adoption.stragglers} />
     </Panel>

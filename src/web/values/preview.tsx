@@ -15,6 +15,7 @@ import {
 import { hasOnlySecrets, readReport, type RiskReport } from '../../domain/risk/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import { Conditions, inLocalTime, RollbackTerms, termRows } from '../changes/conditions.js'
+import { Forecast } from '../changes/forecast.js'
 import { Differences } from '../changes/differences.js'
 import { isBesideLine, RiskSummary } from '../changes/risk.js'
 import { useSignatoryText } from '../changes/signatory.js'
@@ -83,6 +84,7 @@ export function Preview(props: PreviewProps) {
         </Panel>
       )}
       {report !== null && <RiskSummary report={report} paths={diff.map(({ path }) => path)} />}
+      <Forecast key={JSON.stringify(message.body.stages)} of={answer} />
       <Conditions terms={conditionTerms(inLocalTime(message.body))} />
       {answer.result.kind === 'accepted' && (
         <Panel title="When you sign">

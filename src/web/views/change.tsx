@@ -24,6 +24,7 @@ import { Moved } from '../changes/confirm.js'
 import { awaitsSignatures, Decide, type DecideProps } from '../changes/decide.js'
 import { Differences } from '../changes/differences.js'
 import { Discussion } from '../changes/discussion.js'
+import { Forecast } from '../changes/forecast.js'
 import { useVerified } from '../changes/old-values.js'
 import { Objections } from '../changes/objections.js'
 import { changePath, openAnswer, type OpenedChange } from '../changes/open-answer.js'
@@ -181,6 +182,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
         </div>
         <div class="content change-rest stack">
           {isReview && units}
+          <Forecast key={contentDigest} of={change} />
           <Timing change={change} />
           <Conditions terms={furtherTerms(body)} />
           <Sources change={change} />

@@ -38,6 +38,7 @@ import {
   word,
   type Converts,
 } from './message.js'
+import { forecast } from './forecast.js'
 import { promotionSource, rollout, rolloutSummary } from './rollout.js'
 import { refused } from './refusals.js'
 import { changeStates, rules, signedMessage } from './values.js'
@@ -371,6 +372,7 @@ export const change = message(() => v1.Change, {
   warnings: optional(list(text)),
   timing: optional(timing),
   arrival: optional(list(text)),
+  forecast: optional(forecast),
   nextSeq: uint64,
   challenge: optional(message(() => v1.Challenge, { size: uint64, root: text })),
   ...temporaryFields,

@@ -34,6 +34,7 @@ import {
   type Converts,
   type ValueOf,
 } from './message.js'
+import { forecast } from './forecast.js'
 import { refused } from './refusals.js'
 import { changeStates, rules, signedMessage, liveContent } from './values.js'
 import { standingApproval, temporaryFields } from './standing.js'
@@ -135,6 +136,7 @@ const previewFields = {
   warnings: optional(list(text)),
   timing: optional(timing),
   arrival: optional(list(text)),
+  forecast: optional(forecast),
 }
 
 const preview = message(() => v1.PreviewResponse, {

@@ -106,6 +106,7 @@ export const ongoingIncident = message(() => v1.OngoingIncident, {
   silent: number,
   hasEnded: optional(flag),
   verdict: optional(text),
+  requestHarm: optional(text),
 }) satisfies Converts<OngoingIncident>
 
 const timelineEvent = message(() => v1.TimelineEvent, {

@@ -93,6 +93,7 @@ const unitReport = message(() => v1.UnitReport, {
   isRestartDue: optional(flag),
   isOnlySignalled: optional(flag),
   isOnlyWritten: optional(flag),
+  hasNoHealthCheck: optional(flag),
   driftedAt: optional(uint64),
   unready: optional(text),
   requests: optional(
@@ -176,6 +177,7 @@ const adoption = message(() => v1.Adoption, {
       revision: uint64,
       since: uint64,
       why: optional(text),
+      isGone: optional(flag),
     }),
   ),
   complete: as('isComplete', flag),

@@ -115,6 +115,7 @@ const cell = message(() => v1.ServiceCell, {
   unread: optional(list(message(() => v1.UnreadPrefix, { prefix: text, units: number }))),
   deployments: optional(list(deployment)),
   artifacts: optional(artifacts),
+  requestHarm: optional(text),
   rollouts: list(message(() => v1.ServiceRollout, { ...change, rollout: spread(rolloutSummary) })),
   waiting: list(
     message(() => v1.ServiceWait, {

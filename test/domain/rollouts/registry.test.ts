@@ -2,7 +2,11 @@
 import t from 'tap'
 import type { UnitReport } from '../../../src/core/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
-import { UnitRegistry, type RegistryOptions } from '../../../src/domain/rollouts/index.js'
+import {
+  shownProblemOf,
+  UnitRegistry,
+  type RegistryOptions,
+} from '../../../src/domain/rollouts/index.js'
 
 const unit = (fields: Partial<UnitReport> = {}): UnitReport => ({
   unit: 'shop-1',
@@ -34,6 +38,28 @@ await t.test('a unit is silent after three intervals and a second, and then forg
   t.match(atOnce(registry.units()), [{ heardAt: 0, problem: { revision: 5, since: 1000 } }])
   t.same(statesAt(16 * 60_000), [])
   t.equal(registry.size, 0)
+  t.end()
+})
+
+await t.test('silence after a failure is shown as a death, and judged as silence', (t) => {
+  const failing = { problem: { kind: 'failing', revision: 5, why: 'exit code 3' } } as const
+  const shown = ({ registry }: ReturnType<typeof setup>) =>
+    atOnce(registry.units()).map(shownProblemOf)
+  const direct = setup()
+  direct.own(0, failing)
+  t.same(direct.statesAt(5000), ['silent'])
+  t.strictSame(shown(direct), [{ kind: 'died', revision: 5, why: 'exit code 3', since: 0 }])
+
+  const behind = setup()
+  behind.relayed('edge', 0, [unit(failing)])
+  behind.relayed('edge', 5000, [unit({ problem: { kind: 'silent', revision: 5 } })])
+  t.match(shown(behind), [{ kind: 'died', why: 'exit code 3' }], 'behind a relay too')
+
+  const lost = setup()
+  lost.own(0, failing)
+  lost.own(1000)
+  lost.statesAt(6000)
+  t.match(shown(lost), [{ kind: 'silent' }], 'a host that was healthy last is only silent')
   t.end()
 })
 

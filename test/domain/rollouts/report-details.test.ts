@@ -34,6 +34,7 @@ const every: Required<ReportDetails> = {
   isRestartDue: true,
   isOnlySignalled: true,
   isOnlyWritten: true,
+  hasNoHealthCheck: true,
   driftedAt: 9,
   unready: 'timed out',
   requests: { total: 12, errors: 1, durations: [10, 0, 2] },

@@ -76,6 +76,7 @@ export const detailFields: FieldsOf<ReportDetails> = {
   isRestartDue: optional(flag),
   isOnlySignalled: optional(flag),
   isOnlyWritten: optional(flag),
+  hasNoHealthCheck: optional(flag),
   driftedAt: optional(integer()),
   unready: optional(text(limits.reportWhyBytesMax)),
   requests: optional(requests),

@@ -1,5 +1,11 @@
 /** Decides the state of a unit, and that of a service in one environment. */
-import { driftedSince, isUnwell, whyUnready, type KnownUnit } from '../../rollouts/index.js'
+import {
+  driftedSince,
+  isUnwell,
+  shownProblemOf,
+  whyUnready,
+  type KnownUnit,
+} from '../../rollouts/index.js'
 import type { ServiceCell, ServiceHealth, UnitState } from './types.js'
 
 /** The worst comes first. */
@@ -36,9 +42,9 @@ const consequences: Readonly<Record<UnitState, ServiceHealth>> = {
 export const unitStateOrder = Object.keys(consequences) as readonly UnitState[]
 
 export function unitStateOf(unit: KnownUnit, isBehind: boolean): UnitState {
-  const { presence, problem, revision } = unit
+  const { presence, revision } = unit
   if (presence === 'unreporting' || presence === 'unknown') return presence
-  if (isUnwell(unit)) return problem?.kind ?? 'died'
+  if (isUnwell(unit)) return shownProblemOf(unit)?.kind ?? 'died'
   if (revision === 0) return 'starting'
   if (driftedSince(unit) !== undefined) return 'drifted'
   if (whyUnready(unit) !== undefined) return 'unready'
@@ -48,12 +54,18 @@ export function unitStateOf(unit: KnownUnit, isBehind: boolean): UnitState {
 
 /** `isComplete` is false while the node may not have heard all units yet. */
 export function healthOf(
-  { states, units, rollouts }: Pick<ServiceCell, 'states' | 'units' | 'rollouts'>,
+  {
+    states,
+    units,
+    rollouts,
+    requestHarm,
+  }: Pick<ServiceCell, 'states' | 'units' | 'rollouts' | 'requestHarm'>,
   isComplete: boolean,
 ): ServiceHealth {
   if (states.silent === units) return 'failing'
   const worst = unitStateOrder.find((state) => state in states)
   const health = worst === undefined ? 'no-units' : consequences[worst]
+  if (requestHarm !== undefined && health !== 'failing') return 'degraded'
   if (!isComplete && (health === 'healthy' || health === 'no-units')) return 'unknown'
   return health === 'healthy' && rollouts.length > 0 ? 'updating' : health
 }

@@ -167,6 +167,8 @@ export interface ServiceCell {
   /** All prefixes and paths that it reads, shared ones too. */
   readonly reads: readonly string[]
   readonly health: ServiceHealth
+  /** `errors` or `slowness`, if its requests have been surely worse since a recent change. */
+  readonly requestHarm?: string
   /** The units that report. Those that only read are counted in `states` alone. */
   readonly units: number
   readonly states: Readonly<Partial<Record<UnitState, number>>>

@@ -2,7 +2,7 @@
 import { eachInSteps } from '../../../base/lists-in-steps.js'
 import { covers } from '../../../base/prefixes.js'
 import type { Steps } from '../../../base/steps.js'
-import { driftedSince, whyUnready, type KnownUnit } from '../../rollouts/index.js'
+import { driftedSince, shownProblemOf, whyUnready, type KnownUnit } from '../../rollouts/index.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import type { Configurations, UnitValues } from './configurations.js'
 import { unitStateOf } from './health.js'
@@ -131,7 +131,8 @@ export function showUnit(
   environment: string,
   access: ReadFilter,
 ): ServiceUnit {
-  const { unit, person, signer, problem, reads, heardAt, startedAt } = known
+  const { unit, person, signer, reads, heardAt, startedAt } = known
+  const problem = shownProblemOf(known)
   // A reason may quote any value that its unit reads.
   const reason = reads.every(access.seesAllOf) ? (problem?.why ?? whyUnready(known)) : undefined
   const why = reason ?? noteOn(known, unread)

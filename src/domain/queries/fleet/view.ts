@@ -37,6 +37,7 @@ export interface FleetInput {
   readonly units: readonly KnownUnit[]
   /** False while the node may not have heard all units yet. */
   readonly isComplete: boolean
+  readonly requestHarmOf?: (unit: KnownUnit) => string | undefined
   /** The standing approvals, as the caller may see them. */
   readonly standing: readonly StandingView[]
   readonly nowMs: Ms
@@ -54,6 +55,7 @@ interface Scene {
   readonly activity: Activity
   readonly configurations: Configurations
   readonly isComplete: boolean
+  readonly requestHarmOf: FleetInput['requestHarmOf']
 }
 
 export function* serviceList(current: () => ReadContext, input: FleetInput): Steps<ServiceList> {
@@ -109,7 +111,7 @@ export function* serviceDetail(
 }
 
 function* sceneOf(current: () => ReadContext, input: FleetInput): Steps<Scene> {
-  const { access = openFilter(current), units, isComplete } = input
+  const { access = openFilter(current), units, isComplete, requestHarmOf } = input
   const folders = new Folders(current, access)
   const policies = [...current().state.governance.policies()]
   const environments = new Environments(policies.flatMap(({ document }) => document.rules))
@@ -118,7 +120,7 @@ function* sceneOf(current: () => ReadContext, input: FleetInput): Steps<Scene> {
   const places = new Set(members.flatMap(placesOf))
   const activity = yield* gatherActivity(folders, environments, places, input)
   const configurations = new Configurations(folders)
-  return { folders, environments, rows, activity, configurations, isComplete }
+  return { folders, environments, rows, activity, configurations, isComplete, requestHarmOf }
 }
 
 function* cellOf(
@@ -144,15 +146,18 @@ function* cellOf(
   const { counts, ...underWay } = yield* activityOf(scene, member, itemsMax)
   const { rollouts } = underWay
   const source = isRestricted ? undefined : yield* compareWithSource(scene, row, member)
+  const requestHarm = census.units.map(({ unit }) => scene.requestHarmOf?.(unit)).find(Boolean)
+  const harm = requestHarm === undefined ? {} : { requestHarm }
   const health = isRestricted
     ? 'restricted'
-    : healthOf({ states, units, rollouts }, scene.isComplete)
+    : healthOf({ states, units, rollouts, ...harm }, scene.isComplete)
   const cell: ServiceCell = {
     environment,
     ...(record && { record: record.name }),
     folder,
     reads,
     health: record?.status === 'suspended' ? 'suspended' : health,
+    ...harm,
     units,
     states,
     running: running.slice(0, itemsMax).map(titled),

@@ -16,4 +16,6 @@ export interface OngoingIncident {
   readonly hasEnded?: boolean
   /** The kind of the node's verdict on the change. */
   readonly verdict?: string
+  /** `errors` or `slowness`, if the requests of its replicas are surely worse than before. */
+  readonly requestHarm?: string
 }

@@ -2,10 +2,14 @@
 import { counted } from '../../../base/wording.js'
 import type { RequestHarm, RequestSummary, ServiceRequests } from './types.js'
 
-function summaryText({ total, errors, typicalMs }: RequestSummary, harm: RequestHarm): string {
+export const errorShareText = ({ total, errors }: RequestSummary): string =>
+  `${Number(((100 * errors) / total).toPrecision(2))} %`
+
+function summaryText(summary: RequestSummary, harm: RequestHarm): string {
+  const { total, errors, typicalMs } = summary
   const requests = counted(total, 'request')
   if (harm === 'slowness') return `${requests} typically took up to ${typicalMs ?? 0} ms`
-  return `${errors} of ${requests} failed (${Number(((100 * errors) / total).toPrecision(2))} %)`
+  return `${errors} of ${requests} failed (${errorShareText(summary)})`
 }
 
 /** Returns the counts behind a finding, as a clause without its full stop. It holds no text of users. */

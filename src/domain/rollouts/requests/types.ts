@@ -1,5 +1,5 @@
 /** What the requests of a service show about a change (docs/reference/requests.md). */
-import type { Ms } from '../../../core/approval/index.js'
+import type { Ms, ReadMode } from '../../../core/approval/index.js'
 
 export interface RequestSummary {
   readonly total: number
@@ -43,4 +43,37 @@ export interface ServiceRequests {
   readonly before: RequestSummary
   /** The latest ones, the oldest first. */
   readonly intervals: readonly RequestInterval[]
+}
+
+/**
+ * Why requests would not stop a change in its first stage.
+ * - `no-reports`: its rule has no `bake.reports`.
+ * - `no-rollback`: it has no pre-approved rollback that reports can trigger.
+ * - `protected`: it is a secret, a switch or an emergency.
+ * - `all-at-once`: no replica of the service would be left without it.
+ * - `short-stage`: the first stage ends before `noticedMs`.
+ * - `unreached`: no replica of the service has the labels of the first stage.
+ */
+export type ForecastLimit =
+  'no-reports' | 'no-rollback' | 'protected' | 'all-at-once' | 'short-stage' | 'unreached'
+
+export interface ServiceForecast {
+  readonly service: string
+  readonly reader?: ReadMode['kind']
+  /** The most that its replicas report. With `crashes`, all say that they have no health check. */
+  readonly sees: 'crashes' | 'health' | 'requests'
+  /** The requests of the whole service. Absent if it does not count them, or has only just begun. */
+  readonly perSecond?: number
+  /** How soon errors at `forecastErrorRate` would be noticed. Absent if there is too little traffic. */
+  readonly noticedMs?: number
+  readonly limit?: ForecastLimit
+}
+
+/** What will watch a change that is not active yet. */
+export interface Forecast {
+  /** Those that are watched least. */
+  readonly services: readonly ServiceForecast[]
+  readonly servicesTotal: number
+  /** True if its rules also watch metrics. */
+  readonly hasMetrics: boolean
 }

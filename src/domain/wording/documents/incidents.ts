@@ -37,19 +37,36 @@ export function rollbackHarmText({
   return hasHarmed ? 'healthy replicas began to fail after the rollback' : undefined
 }
 
+/** Takes the evidence of a detection by reports. If that names no failed replica, its sentence has the counts of requests. */
+export function quotedCounts(evidence: {
+  readonly why: string
+  readonly stragglers: readonly unknown[]
+}): string | undefined {
+  return evidence.stragglers.length === 0 && evidence.why !== '' ? evidence.why : undefined
+}
+
+export const requestHarmText = (harm: string): string =>
+  harm === 'slowness' ? 'slower answers than before' : 'more failed requests than before'
+
 interface Ongoing {
   readonly state: string
   readonly failing: number
   readonly silent: number
   readonly hasEnded?: boolean
   readonly verdict?: string
+  readonly requestHarm?: string
 }
 
 /** Returns the rest of a sentence whose subject is the change. */
-export function ongoingText({ state, failing, silent, hasEnded, verdict }: Ongoing): string {
+export function ongoingText(ongoing: Ongoing): string {
+  const { state, failing, silent, hasEnded, verdict, requestHarm } = ongoing
   const counted = (count: number, what: string): readonly string[] =>
     count === 0 ? [] : [`${count} ${what} ${count === 1 ? 'replica' : 'replicas'}`]
-  const units = [...counted(failing, 'failing'), ...counted(silent, 'silent')].join(' and ')
+  const units = [
+    ...counted(failing, 'failing'),
+    ...counted(silent, 'silent'),
+    ...(requestHarm === undefined ? [] : [requestHarmText(requestHarm)]),
+  ].join(' and ')
   if (hasEnded === true)
     return `was temporary and has ended${units === '' ? '' : `, but has ${units}`}`
   if (state === 'unblamed' && (verdict === 'forward' || verdict === 'unrelated'))

@@ -50,7 +50,13 @@ export {
 export { shorterForms } from './shorten-schema.js'
 export { trialStateWords } from './trial-states.js'
 export { uncheckedIn, type Unchecked } from './unchecked-keywords.js'
-export { endingText, ongoingText, rollbackHarmText } from './incidents.js'
+export {
+  endingText,
+  ongoingText,
+  quotedCounts,
+  requestHarmText,
+  rollbackHarmText,
+} from './incidents.js'
 export { describeWidenings } from './access.js'
 export { warnOfIdleParts } from './idle-schema.js'
 export {

@@ -357,3 +357,10 @@ export {
   type CurrentEntries,
   type OpenedRevision,
 } from './signed-content.js'
+export { forecastTexts } from './forecast-texts.js'
+export {
+  requestFindingText,
+  requestGroupNames,
+  requestRows,
+  requestTones,
+} from './request-texts.js'

@@ -1,6 +1,6 @@
 /** Words the view of services, the same for the terminal and the page. All results are safe to print. */
 import { counted } from '../../../base/wording.js'
-import { stageNumberText } from '../documents/index.js'
+import { requestHarmText, stageNumberText } from '../documents/index.js'
 import type {
   ServiceCell,
   ServiceHealth,
@@ -57,7 +57,7 @@ export function unitStateText(state: UnitState): string {
 export const environmentText = (name: string): string => (name === '' ? 'other' : escapeLine(name))
 
 /** Returns a phrase to follow the state, such as `3 replicas` or `1 of 3 replicas died, 1 behind`. It may be empty. */
-export function healthReasonText({ health, units, states }: ServiceCell): string {
+export function healthReasonText({ health, units, states, requestHarm }: ServiceCell): string {
   if (health === 'restricted') return 'you may not read its settings'
   if (health === 'suspended') return 'its keys do not count'
   const readers = states.unreporting ?? 0
@@ -69,6 +69,7 @@ export function healthReasonText({ health, units, states }: ServiceCell): string
       return `${states[state] ?? 0}${whole} ${unitStateText(state)}`
     })
   return [
+    ...(requestHarm === undefined ? [] : [requestHarmText(requestHarm)]),
     ...(unwell.length === 0 && units > 0 ? [counted(units, 'replica')] : unwell),
     ...(readers > 0 ? [`${counted(readers, 'reader')} without reports`] : []),
   ].join(', ')

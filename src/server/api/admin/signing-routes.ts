@@ -285,7 +285,7 @@ const partsMax = limits.opsMax + 2
 /** There is no diff here, because the page computes it from the bytes that it signs. */
 export type PreviewAnswer = Pick<
   Preview,
-  'result' | 'rules' | 'explanation' | 'wayBack' | 'risk' | 'warnings' | 'timing'
+  'result' | 'rules' | 'explanation' | 'wayBack' | 'risk' | 'warnings' | 'timing' | 'forecast'
 >
 
 const messageSchema = {
@@ -335,7 +335,7 @@ export function addMessageRoutes(
       result,
       rules,
       risk,
-      ...definedFields(seen, ['explanation', 'wayBack', 'warnings', 'timing']),
+      ...definedFields(seen, ['explanation', 'wayBack', 'warnings', 'timing', 'forecast']),
     }
   })
 }

@@ -205,7 +205,8 @@ export function changesService(
       const { value } = await readInSlices(
         reads,
         { consistency: 'local', caller },
-        (now: () => ConfigReads) => warnedPreview(now, context.units, found, message.envelope),
+        (now: () => ConfigReads) =>
+          warnedPreview(now, context.units, found, message.envelope, reads.filter().seesAllOf),
       )
       // Risk analysis is expensive, so it runs only for a proposal that would be accepted.
       const isAccepted = value.result.kind === 'accepted'

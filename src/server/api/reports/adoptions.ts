@@ -15,6 +15,7 @@ import {
   type TurnQuestion,
   type Verdict,
   type KnownUnit,
+  type Problem,
   type ServiceRequests,
   type SignalProblem,
   type TurnTimes,
@@ -25,6 +26,7 @@ import type { TrialDispatcher } from '../trials/index.js'
 import { withVerdict } from './advice.js'
 import type { SkippedStagesCheck } from './skipped-stages.js'
 import { noIncidentNews, type IncidentNews } from './incident-news.js'
+import type { Alarms } from './request-alarms.js'
 import { adoptionsMax } from './limits.js'
 
 export interface AdoptionQuery {
@@ -38,6 +40,7 @@ export interface AdoptionQuery {
 interface Findings {
   verdictOn(changeId: Hex16): Verdict | undefined
   requestsOn(changeId: Hex16): readonly ServiceRequests[]
+  requestAlarms(): Alarms
   /** Returns undefined if the replica does not count its requests, or has only just begun. */
   requestsPerSecond(unit: KnownUnit): number | undefined
   holdOn(changeId: Hex16): StageHold | undefined
@@ -190,15 +193,19 @@ function withoutClosedReasons(
   seesAllOf: AdoptionQuery['seesAllOf'],
 ): Steps<readonly KnownUnit[]> {
   return mapInSteps(units, (unit) => {
-    const { problem } = unit
-    const hasReason = problem?.why !== undefined || unit.unready !== undefined
+    const { problem, diedOf } = unit
+    const hasReason = (problem?.why ?? diedOf?.why ?? unit.unready) !== undefined
     if (!hasReason || unit.reads.every(seesAllOf)) return unit
     const { unready: _unready, ...shown } = unit
-    if (problem === undefined) return shown
-    const { kind, revision, since } = problem
-    return { ...shown, problem: { kind, revision, since } }
+    return {
+      ...shown,
+      ...(problem && { problem: withoutReason(problem) }),
+      ...(diedOf && { diedOf: withoutReason(diedOf) }),
+    }
   })
 }
+
+const withoutReason = ({ kind, revision, since }: Problem): Problem => ({ kind, revision, since })
 
 /** Every waiting unit asks again and again, so one question must stay cheap. */
 const lackedChangesMax = 8

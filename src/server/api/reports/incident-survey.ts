@@ -4,7 +4,12 @@ import { maxOf } from '../../../base/lists.js'
 import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
 import { HarmRecord } from '../../../domain/incidents/index.js'
-import { Reach, type History, type KnownUnit } from '../../../domain/rollouts/index.js'
+import {
+  Reach,
+  type History,
+  type KnownUnit,
+  type RequestHarm,
+} from '../../../domain/rollouts/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import {
   type ReadFilter,
@@ -16,6 +21,7 @@ import {
 import type { Fleet } from './adoptions.js'
 import type { IncidentNews } from './incident-news.js'
 import { ongoingIncidentsMax, recentChangeMsMax, unwellMsMax } from './limits.js'
+import { RequestAlarms } from './request-alarms.js'
 import { countByChange, findUnwell, type ReachingChange, type Unwell } from './unwell-units.js'
 
 /** Units that come and go do not take an incident off the list each time. */
@@ -56,6 +62,7 @@ export class IncidentSurvey implements IncidentNews {
   readonly #episodes = new Map<Hex16, Episode>()
   /** The log records no recovery of a change that stays active. */
   readonly #unlogged = new Map<Hex16, { readonly harm: HarmRecord; recovery?: Recovery }>()
+  readonly #requests = new RequestAlarms()
   #nowMs: Ms = 0
 
   constructor(fleet: Fleet, reads: SurveyReads) {
@@ -65,7 +72,12 @@ export class IncidentSurvey implements IncidentNews {
 
   unwellForMs(changeId: Hex16): number {
     const episode = this.#episodes.get(changeId)
-    return episode?.seenAt === this.#nowMs ? episode.seenMs : 0
+    const { seenAt = this.#nowMs } = this.#requests.byChange.get(changeId) ?? {}
+    return Math.max(episode?.seenAt === this.#nowMs ? episode.seenMs : 0, this.#nowMs - seenAt)
+  }
+
+  requestHarmOf(unit: KnownUnit): RequestHarm | undefined {
+    return this.#requests.harmOf(unit)
   }
 
   current<Incident extends IncidentSummary>(logged: Incident): Incident {
@@ -104,6 +116,8 @@ export class IncidentSurvey implements IncidentNews {
     const incidents = yield* paced(() => this.#reads.incidents({ limit: ongoingIncidentsMax }))
     const changes = unwell.length + this.#episodes.size === 0 ? [] : yield* this.#changes()
     this.#note(changes, yield* countByChange(unwell, changes, this.#reads), nowMs)
+    const alarms = this.#fleet.findings?.()?.requestAlarms() ?? new Map()
+    yield* this.#requests.update(alarms, this.#reads, nowMs)
     this.#forgetRecovered(incidents)
     yield* this.#followActive(incidents, changes, units)
     this.#titled = yield* paced(() => this.#list(incidents))
@@ -218,7 +232,7 @@ export class IncidentSurvey implements IncidentNews {
       const state =
         rollback === undefined || hasEnded ? (incident?.state ?? 'unblamed') : 'rolled-back'
       const isFresh = this.#nowMs < episode.seenAt + calmMs
-      const { failing, silent } = isFresh ? episode.units : { failing: 0, silent: 0 }
+      const { failing = 0, silent = 0, dead = 0 } = isFresh ? episode.units : {}
       const since = Math.min(episode.since, listed.get(changeId)?.since ?? Infinity)
       const verdict = this.#fleet.findings?.()?.verdictOn(changeId)?.rows[0]?.kind
       listed.set(changeId, {
@@ -226,16 +240,23 @@ export class IncidentSurvey implements IncidentNews {
         title,
         state,
         since,
-        failing,
-        silent,
+        failing: failing + dead,
+        silent: silent - dead,
         ...(hasEnded && { hasEnded }),
         ...(verdict && { verdict }),
       })
     }
+    for (const [changeId, { change, harm, since }] of this.#requests.byChange) {
+      const state = incidents.find((one) => one.changeId === changeId)?.state ?? 'unblamed'
+      const verdict = this.#fleet.findings?.()?.verdictOn(changeId)?.rows[0]?.kind
+      const own = { changeId, title: change.title, state, since, failing: 0, silent: 0 }
+      const known = listed.get(changeId) ?? own
+      listed.set(changeId, { ...known, ...(verdict && { verdict }), requestHarm: harm })
+    }
     if (listed.size === 0) return []
     // A lost host that ran many services must not crowd out a service that fails.
-    const isOnlySilent = ({ state, failing }: OngoingIncident): number =>
-      Number(state === 'unblamed' && failing === 0)
+    const isOnlySilent = ({ state, failing, requestHarm }: OngoingIncident): number =>
+      Number(state === 'unblamed' && failing === 0 && requestHarm === undefined)
     return [...listed.values()]
       .sort((a, b) => isOnlySilent(a) - isOnlySilent(b) || b.since - a.since)
       .slice(0, ongoingIncidentsMax)

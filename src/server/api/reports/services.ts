@@ -9,6 +9,9 @@ import type {
   ServiceList,
   ServiceQuery,
 } from '../../../domain/queries/index.js'
+import type { Fleet } from './adoptions.js'
+
+type Heard = UnitsPort & Partial<Pick<Fleet, 'incidents'>>
 
 /** A longer text is no name, and looking for a similar one would take long. */
 const nameLengthMax = 1024
@@ -27,7 +30,7 @@ const underWay = new WeakMap<UnitsPort, SharedList>()
 /** Callers who may read everything share a list that is being made. Each row is encoded in a step of its own. */
 export function* listServices<Bytes extends Uint8Array>(
   now: () => ConfigReads,
-  units: UnitsPort,
+  units: Heard,
   { nowMs, seesAll }: { readonly nowMs: number; readonly seesAll: boolean },
   encode: (row: ServiceList['services'][number]) => Bytes,
 ): Steps<Omit<ServiceList, 'services'> & { readonly services: readonly Bytes[] }> {
@@ -41,12 +44,12 @@ export function* listServices<Bytes extends Uint8Array>(
   return { ...list, services }
 }
 
-function* makeList(now: () => ConfigReads, units: UnitsPort, nowMs: number): Steps<ServiceList> {
+function* makeList(now: () => ConfigReads, units: Heard, nowMs: number): Steps<ServiceList> {
   const input = yield* inputOf(now, units, nowMs)
   return yield* now().serviceList(input)
 }
 
-function* shareList(now: () => ConfigReads, units: UnitsPort, nowMs: number): Steps<ServiceList> {
+function* shareList(now: () => ConfigReads, units: Heard, nowMs: number): Steps<ServiceList> {
   const reads = now()
   const revision = reads.status().appliedIndex
   const known = underWay.get(units)
@@ -63,7 +66,7 @@ function* shareList(now: () => ConfigReads, units: UnitsPort, nowMs: number): St
 /** Throws UNKNOWN_SERVICE. */
 export function* getService(
   now: () => ConfigReads,
-  units: UnitsPort,
+  units: Heard,
   nowMs: number,
   query: ServiceQuery,
 ): Steps<ServiceDetail> {
@@ -82,8 +85,9 @@ export function* getService(
   })
 }
 
-function* inputOf(now: () => ConfigReads, port: UnitsPort, nowMs: number): Steps<FleetInput> {
+function* inputOf(now: () => ConfigReads, port: Heard, nowMs: number): Steps<FleetInput> {
   const standing = yield* now().standingApprovals(nowMs)
   const isComplete = port.isComplete()
-  return { standing, nowMs, isComplete, units: yield* port.units() }
+  const requestHarmOf: FleetInput['requestHarmOf'] = (unit) => port.incidents?.requestHarmOf(unit)
+  return { standing, nowMs, isComplete, requestHarmOf, units: yield* port.units() }
 }

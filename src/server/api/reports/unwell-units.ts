@@ -20,6 +20,8 @@ export interface ReachingChange extends DeliveredChange {
 export interface Unwell {
   failing: number
   silent: number
+  /** Those of `silent` that had reported a failure. */
+  dead: number
   /** When the first of them began to fail, but not before the activation. */
   since: Ms
   /** The same without the silent units. Infinity if all are silent. */
@@ -80,6 +82,7 @@ function add(
   sum: Unwell = {
     failing: 0,
     silent: 0,
+    dead: 0,
     since: Infinity,
     failingSince: Infinity,
     afterRollback: 0,
@@ -88,6 +91,7 @@ function add(
   const { since = 0, revision = 0 } = firstProblemOf(unit) ?? {}
   const isSilent = unit.problem?.kind === 'silent' || unit.presence === 'left'
   sum[isSilent ? 'silent' : 'failing'] += 1
+  if (unit.diedOf !== undefined) sum.dead += 1
   const harmedAt = Math.max(change.at, Math.floor(since))
   sum.since = Math.min(sum.since, harmedAt)
   if (!isSilent) sum.failingSince = Math.min(sum.failingSince, harmedAt)
@@ -98,6 +102,14 @@ function add(
 const firstProblemOf = ({ trouble, problem, follows }: KnownUnit): Problem | undefined =>
   trouble?.first ?? problem ?? follows?.first
 
+/** Trouble that begins later is not listed under the change. */
+export function recentUntilOf({ at, until = 0, rollback, delivery }: DeliveredChange): Ms {
+  const { moves, stages } = delivery
+  const isRollingOut = moves.length < (stages?.length ?? 1)
+  const bakedAt = Math.max(until, (moves.at(-1)?.at ?? at) + recentChangeMsMax)
+  return isRollingOut ? (rollback?.at ?? Infinity) : bakedAt
+}
+
 /** In log order. A change that rolls another back counts as that one's rollback, unless it is a rollout itself. */
 function arrivalsOf(changes: readonly ReachingChange[]): readonly Arrival[] {
   const rollbacks = changes.flatMap((change): Arrival[] => {
@@ -106,12 +118,8 @@ function arrivalsOf(changes: readonly ReachingChange[]): readonly Arrival[] {
     return [{ change, isRollback: true, index, at, recentUntil: at + recentChangeMsMax }]
   })
   const activations = changes.map((change): Arrival => {
-    const { at, until = 0, rollback, delivery } = change
-    const { moves, stages } = delivery
-    const isRollingOut = moves.length < (stages?.length ?? 1)
-    const bakedAt = Math.max(until, (moves.at(-1)?.at ?? at) + recentChangeMsMax)
-    const recentUntil = isRollingOut ? (rollback?.at ?? Infinity) : bakedAt
-    return { change, isRollback: false, index: moves[0]?.index ?? 0, at, recentUntil }
+    const index = change.delivery.moves[0]?.index ?? 0
+    return { change, isRollback: false, index, at: change.at, recentUntil: recentUntilOf(change) }
   })
   const isOwn = ({ index, change }: Arrival): boolean =>
     change.delivery.stages !== undefined || rollbacks.every((one) => one.index !== index)

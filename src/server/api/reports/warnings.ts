@@ -31,6 +31,7 @@ import { warnOfGuests } from './guest-warnings.js'
 import { warnOfLevel } from './level-warnings.js'
 import { warnOfPart } from './part-warnings.js'
 import { arrivalAt } from './arrival.js'
+import { forecastOf } from './forecast.js'
 
 export function* warnedChange(
   now: () => ConfigReads,
@@ -42,9 +43,9 @@ export function* warnedChange(
   const isOver = rollout === undefined || ['everywhere', 'ended'].includes(rollout.state)
   const stages = isOver ? [] : rollout.plan
   const open = state === 'OPEN' || state === 'APPROVED' ? revisions.at(-1) : undefined
-  const part = open && partOf(change.changeId) && decodeProposal(open.envelope)
-  const systemOps =
-    open && change.kind !== 'config' ? (decodeProposal(open.envelope)?.ops ?? []) : []
+  const body = open && decodeProposal(open.envelope)
+  const part = partOf(change.changeId) && body
+  const systemOps = change.kind === 'config' ? [] : (body?.ops ?? [])
   const warnings = [
     ...(change.warnings ?? []),
     ...(part ? yield* warnOfPart(now, port, part) : []),
@@ -59,7 +60,8 @@ export function* warnedChange(
   const { document } = change.standingApproval ?? {}
   const chosen = document?.choices && document.stages === 'none' ? pathsOfStanding(document) : []
   const arrival = yield* arrivalAt(port, chosen.filter(maySee))
-  return { ...tried, ...arrival, ...(warnings.length > 0 && { warnings }) }
+  const forecast = yield* forecastOf(now, port, { body, terms: change }, maySee)
+  return { ...tried, ...arrival, ...forecast, ...(warnings.length > 0 && { warnings }) }
 }
 
 export function* warnedPreview(
@@ -67,22 +69,25 @@ export function* warnedPreview(
   port: Fleet,
   preview: PreviewView,
   envelope: Envelope,
+  maySee: (path: Path) => boolean,
 ): Steps<PreviewView> {
   const { result, diff, rules } = preview
   if (result.kind !== 'accepted') return preview
-  const { stages = [], ops = [], standing } = decodeProposal(envelope) ?? {}
+  const body = decodeProposal(envelope)
+  const { stages = [], ops = [], standing } = body ?? {}
   const warnings = [
     ...(preview.warnings ?? []),
     ...(yield* warnOfStages(now, port, { stages, paths: diff.map(({ path }) => path), rules })),
     ...(yield* warnOfLevel(now, ops)),
     ...warnOfGuests(ops, port.guests?.() ?? [], now().filterFor(null).mayWatch),
     ...warnOfOwnVeto(now(), ops, rules),
-    ...(decodeProposal(envelope) === null ? [] : warnOfRollout(preview)),
+    ...(body === null ? [] : warnOfRollout(preview)),
   ]
   const chosen = standing !== undefined && stages.length === 0 ? ops.map(({ path }) => path) : []
   return {
     ...preview,
     ...(yield* arrivalAt(port, chosen, { isPreview: true })),
+    ...(yield* forecastOf(now, port, { body, terms: preview }, maySee)),
     ...(warnings.length > 0 && { warnings }),
   }
 }

@@ -136,6 +136,10 @@ export class UnitResponder {
     return this.#verdicts.requests.about(changeId)
   }
 
+  requestAlarms(): Verdicts['requests']['alarms'] {
+    return this.#isWatching ? this.#verdicts.requests.alarms : new Map()
+  }
+
   requestsPerSecond(unit: KnownUnit): number | undefined {
     return this.#verdicts.requests.requestsPerSecond(unit)
   }

@@ -45,6 +45,7 @@ function failing(fields: Parameters<typeof rule>[2] = watched) {
       units: () => listed(units),
       findings: () => ({
         verdictOn: () => verdict,
+        requestAlarms: () => new Map(),
         requestsOn: () => [],
         requestsPerSecond: () => undefined,
         holdOn: () => undefined,

@@ -99,7 +99,8 @@ function headlineOf(service: NamedCell | undefined): string {
 }
 
 function symptomsOf({ service, worstUnit }: TroubleFacts, nowMs: number): readonly Phrase[] {
-  if (service?.cell.health === 'healthy') return ['Its replicas report no problem at the moment.']
+  if (service?.cell.health === 'healthy' || worstUnit?.state === 'healthy')
+    return ['Its replicas report no problem at the moment.']
   if (worstUnit === undefined) return []
   const { unit, state, since, why } = worstUnit
   const reason = why === undefined ? '' : phrase`: ${quoted(truncate(why, reasonLengthMax))}`

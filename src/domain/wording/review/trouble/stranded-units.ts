@@ -14,7 +14,7 @@ function strandedBy(facts: ChangeFacts): readonly string[] {
   // A unit that starts gets the old values, which then do harm.
   if (isRollbackHarmful(facts)) return []
   return (facts.adoption?.stragglers ?? [])
-    .filter((one) => one.state === 'silent' && one.since >= activation.at)
+    .filter((one) => (one.state === 'silent' || one.isGone === true) && one.since >= activation.at)
     .filter(({ revision }) => revision < closed.index)
     .map(({ unit }) => unit)
 }

@@ -3,6 +3,7 @@ import {
   endingText,
   rollbackHarmText,
   keepsRunningText,
+  quotedCounts,
   triggerText,
 } from '../../../../domain/wording/documents/index.js'
 import { shortId } from '../../../../base/short-id.js'
@@ -11,7 +12,7 @@ import type { IncidentSummary, IncidentView } from '../../../../domain/queries/i
 import { detachedIn, type ChangeFacts } from '../change-facts.js'
 import { noticeLifeMs, patienceMs } from '../limits.js'
 import { changeNotice, type Notice, type NoticeScan, type NoticeType } from '../notice.js'
-import { say, type Phrase } from '../phrase.js'
+import { say, unquoted, type Phrase } from '../phrase.js'
 import { someUnits } from './units.js'
 
 export function ofIncident(scan: NoticeScan, incident: IncidentSummary): readonly Notice[] {
@@ -87,5 +88,10 @@ function recoverySentence(name: Phrase, incident: IncidentSummary): Phrase {
 
 function failedUnits(detections: IncidentView['detections']): Phrase {
   const detection = detections.find(({ trigger }) => trigger === unitReportsTrigger)
-  return detection === undefined ? [] : someUnits(readEvidence(detachedIn(detection)).stragglers)
+  if (detection === undefined) return []
+  const evidence = readEvidence(detachedIn(detection))
+  const counts = quotedCounts(evidence)
+  return counts === undefined
+    ? someUnits(evidence.stragglers)
+    : say` Requests: ${unquoted(counts)}.`
 }

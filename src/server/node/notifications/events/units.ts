@@ -82,7 +82,7 @@ const sameHarmMs = 15 * 60 * 1000
 /** Returns null if another notice tells of it: the change was blamed, or the recovery from its rollback is awaited. */
 function unwellEvent(
   reads: ConfigReads,
-  { changeId, state, since, failing, hasEnded = false, verdict }: OngoingIncident,
+  { changeId, state, since, failing, hasEnded = false, verdict, requestHarm }: OngoingIncident,
 ): NoticeEvent | null {
   const change = reads.delivered(changeId)
   // The list of incidents is up to two seconds older than the state.
@@ -107,7 +107,7 @@ function unwellEvent(
   const index = change.rollback?.index ?? change.delivery.moves[0]?.index ?? 0
   const period = Math.max(0, Math.floor((since - change.at) / sameHarmMs))
   // The notice of a lost host must not use up that of a service that fails afterwards.
-  const trouble = failing > 0 ? 'failing' : 'silent'
+  const trouble = failing > 0 ? 'failing' : (requestHarm ?? 'silent')
   // People who wait for the outcome of a comparison are told when no rollback follows.
   const isTested = verdict === 'cleared' || verdict === 'restarted'
   const key = `${changeId}-${isTested ? 'tested' : trouble}-${period}`
