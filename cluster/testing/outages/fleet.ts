@@ -6,6 +6,7 @@ import { fork, type ChildProcess } from 'node:child_process'
 import { once, setMaxListeners } from 'node:events'
 import http from 'node:http'
 import path from 'node:path'
+import { text } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import { loopbackHosts } from '../harness/loopback.js'
 import { MeasuredFleet } from './harm.js'
@@ -114,10 +115,18 @@ export class Fleet extends MeasuredFleet<string> {
   }
 }
 
-export function askUnit(how: http.RequestOptions): Promise<number | 'down' | 'hangs'> {
+/** Returns the status, unless it is 200 and `isRight` refuses the body. */
+export function askUnit(
+  how: http.RequestOptions,
+  isRight: (body: string) => boolean = () => true,
+): Promise<number | 'down' | 'hangs' | 'wrong'> {
   return new Promise((resolve) => {
     const request = http.get(how, (response) => {
-      resolve(response.resume().statusCode ?? 0)
+      const { statusCode = 0 } = response
+      text(response).then(
+        (body) => resolve(statusCode === 200 && !isRight(body) ? 'wrong' : statusCode),
+        () => resolve('down'),
+      )
     })
     request.once('timeout', () => {
       resolve('hangs')
@@ -129,7 +138,7 @@ export function askUnit(how: http.RequestOptions): Promise<number | 'down' | 'ha
   })
 }
 
-function databaseServer(): http.Server {
+export function databaseServer(): http.Server {
   let queries: readonly number[] = []
   return http.createServer((_request, response) => {
     const nowMs = performance.now()

@@ -9,6 +9,7 @@ export const prefixes = {
   staged: '/prod/staged/',
   atOnce: '/prod/at-once/',
   programs: '/prod/programs/',
+  requests: '/prod/requests/',
 } as const
 
 /** Twenty units that start together can keep a small machine from the nodes for a while. */
@@ -31,6 +32,12 @@ const stages = [
   { share: 100, bake: '15m' },
 ]
 
+/** Requests need about a minute to show harm. */
+const longStages = [
+  { share: 10, bake: '2m' },
+  { share: 100, bake: '15m' },
+]
+
 const documents: Readonly<Record<string, Json>> = {
   '/sys/groups/shop': { name: 'shop', purpose: 'Reports for the shop', members: ['shop'] },
   '/sys/policies/shop': {
@@ -42,6 +49,7 @@ const documents: Readonly<Record<string, Json>> = {
         ...watched,
         stages,
       },
+      { id: 'requests', paths: [`${prefixes.requests}**`], ...watched, stages: longStages },
       { id: 'at-once', paths: [`${prefixes.atOnce}**`], ...watched },
     ],
   },

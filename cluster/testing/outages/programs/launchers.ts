@@ -25,7 +25,7 @@ export interface Place {
 }
 
 export function findMissingTool({ program }: Service): string | undefined {
-  const tools = { node: ['npm'], python: ['python3'], nginx: ['nginx', 'curl'] }[program]
+  const tools = { node: ['npm'], python: ['python3'], nginx: ['nginx', 'curl'], store: [] }[program]
   return tools.find((tool) => spawnSync('sh', ['-c', `command -v ${tool}`]).status !== 0)
 }
 
@@ -42,16 +42,13 @@ export function prepareUnit({ program, hasHealth }: Service, place: Place): read
   ]
   const countersign = [process.execPath, programPath]
   if (program !== 'nginx') {
-    const start = program === 'node' ? ['npm', 'start'] : ['sh', 'start.sh']
-    return [
-      ...countersign,
-      'exec',
-      prefix,
-      ...as,
-      ...(hasHealth ? [`--health=${url}`] : []),
-      '--',
-      ...start,
-    ]
+    const health = hasHealth ? [`--health=${url}`] : []
+    const start = {
+      node: [...health, '--', 'npm', 'start'],
+      python: [...health, '--', 'sh', 'start.sh'],
+      store: [`--health=${url}health`, '--', process.execPath, 'store.js'],
+    }[program]
+    return [...countersign, 'exec', prefix, ...as, ...start]
   }
   const folder = path.join(directory, 'units', name)
   const nginx = 'nginx -p "$PWD" -c nginx.conf -e stderr'

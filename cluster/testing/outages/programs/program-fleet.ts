@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { loopbackHosts } from '../../harness/loopback.js'
-import { askUnit } from '../fleet.js'
+import { askUnit, databaseServer } from '../fleet.js'
 import { MeasuredFleet } from '../harm.js'
 import type { WatchedFleet } from '../replay.js'
 import { prepareUnit, sitePath, type Place } from './launchers.js'
@@ -13,6 +13,9 @@ import type { Service } from './stories.js'
 export const programFleetSize = 10
 const askEveryMs = 250
 const hangMs = 3000
+/** The store names its own delay, because a customer's clock would take a busy machine for harm. */
+const storeAnswer = '/files/manual.pdf, found in 20 ms'
+const databasePort = 7900
 const restartAfterMs = 1000
 /** A port that is closed for longer than this is no ordinary restart. */
 const restartMsMax = 30_000
@@ -39,6 +42,7 @@ export class ProgramFleet extends MeasuredFleet<Slot> implements WatchedFleet {
   readonly #service: Service
   readonly #where: Where
   readonly #host = loopbackHosts(1).join()
+  readonly #database = databaseServer().listen(databasePort, this.#host)
   readonly #all = Array.from({ length: programFleetSize }, (_, n): Slot => ({
     port: 7901 + n,
     printed: '',
@@ -91,6 +95,7 @@ export class ProgramFleet extends MeasuredFleet<Slot> implements WatchedFleet {
     this.scaleTo(0)
     await Promise.all(this.#loops)
     process.off('exit', this.#killAll)
+    this.#database.close()
   }
 
   readonly #killAll = (): void => {
@@ -104,6 +109,7 @@ export class ProgramFleet extends MeasuredFleet<Slot> implements WatchedFleet {
       ...process.env,
       HOST: host,
       PORT: String(port),
+      DATABASE: `http://${host}:${databasePort}/`,
       npm_config_update_notifier: 'false',
     }
     for (let start = 1; slot.isRemoved !== true; start++) {
@@ -136,12 +142,10 @@ export class ProgramFleet extends MeasuredFleet<Slot> implements WatchedFleet {
     while (slot.isRemoved !== true) {
       const { child } = slot
       const askedMs = performance.now()
-      const answer = await askUnit({
-        host: this.#host,
-        port: slot.port,
-        agent: false,
-        timeout: hangMs,
-      })
+      const answer = await askUnit(
+        { host: this.#host, port: slot.port, agent: false, timeout: hangMs },
+        (body) => this.#service.program !== 'store' || body === storeAnswer,
+      )
       if (answer === 'hangs' && this.#service.hasProbe) child?.kill('SIGTERM')
       if (answer === 200) [slot.good, slot.gap] = [(slot.good ?? 0) + 1, undefined]
       else if (slot.good !== undefined) this.#noteFailure(slot, askedMs, answer !== 'down')

@@ -1,6 +1,7 @@
 /** Replays one story on a fleet of its own. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import type { ProcessCluster } from '../../harness/process-cluster.js'
 import { Replay, type Replayed } from '../replay.js'
 import { approve, carry, prefixes, run } from '../shop-cluster.js'
@@ -18,7 +19,9 @@ export interface StoryResult {
 }
 
 /** A person gives `exec` the time to find that a program does not become healthy. */
-const personAfterMs = 60_000
+const usualPace = { below: prefixes.programs, personAfterMs: 60_000, pastMs: 0 }
+/** The store first serves for a while, so that it has a past. The person comes after its first stage. */
+const storePace = { below: prefixes.requests, personAfterMs: 180_000, pastMs: 45_000 }
 
 export async function replayStory(
   harness: ProcessCluster,
@@ -26,7 +29,8 @@ export async function replayStory(
   story: Story,
 ): Promise<StoryResult> {
   const { name, bad, harmless = 0 } = story
-  const prefix = `${prefixes.programs}${name}/`
+  const { below, personAfterMs, pastMs } = story.program === 'store' ? storePace : usualPace
+  const prefix = `${below}${name}/`
   const ids = [await importFirstValues(harness, prefix, story)]
   const fleet = new ProgramFleet(story, { directory: harness.directory, keyFile, prefix })
   const replay = new Replay(harness, fleet, { prefix, personAfterMs })
@@ -40,6 +44,7 @@ export async function replayStory(
   }
   try {
     await replay.settle(ids)
+    await delay(pastMs)
     for (let n = 0; n < harmless; n++) await addHarmless()
     await Promise.all([replay.settle(ids), bad ? undefined : meanwhile()])
     const harmed = fleet.harm.units

@@ -1,7 +1,8 @@
 /** What is replayed on unmodified programs. Each story has a new service, which begins with an import. */
 
 export interface Service {
-  readonly program: 'node' | 'python' | 'nginx'
+  /** `store` stays up and passes its health check, so only its requests show harm. */
+  readonly program: 'node' | 'python' | 'nginx' | 'store'
   /** `exec` gets `--health`. The file agent always has a health command. */
   readonly hasHealth?: true
   /** The supervisor stops a unit that hangs. */
@@ -52,4 +53,16 @@ export const stories: readonly Story[] = [
     program: 'python', hasHealth: true, isRenamed: true, harmless: 6, meanwhile: 'deployment' },
   { name: 'scale-down', what: 'harmless changes while half of the replicas are stopped',
     program: 'python', hasHealth: true, harmless: 6, meanwhile: 'scale-down' },
+  { name: 'broken-checkout', what: 'one request in five is a checkout, which fails (Amazon 2026-03)',
+    program: 'store', bad: { CHECKOUT: 'new' } },
+  { name: 'other-backend', what: 'every request goes to the wrong backend (npm 2014-01)',
+    program: 'store', bad: { BACKEND: 'blog' } },
+  { name: 'dropped-header', what: 'one request in twenty needs a header that is dropped (Cloudflare 2022-10)',
+    program: 'store', bad: { FORWARD: 'some' } },
+  { name: 'slow-pattern', what: 'a pattern makes each answer take a second (Cloudflare 2019-07)',
+    program: 'store', bad: { PATTERN: '.*(?:.*=.*)' } },
+  { name: 'short-cache', what: 'a shorter cache overloads a shared database once most replicas have it (GitHub 2026-02)',
+    program: 'store', bad: { CACHE_TTL: '1' } },
+  { name: 'wrong-link', what: 'answers have a wrong download URL, and the status 200 (crates.io 2023-07)',
+    program: 'store', bad: { DOWNLOADS: '/files' } },
 ]
