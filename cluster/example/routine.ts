@@ -1,6 +1,7 @@
-/** What a team would have after its first weeks: staging, a switch for its flag, and deployments, of which one waits. */
+/** What a team would have after its first weeks: stages, staging, a switch for its flag, and deployments, of which one waits. */
 import { errorTable } from '../../src/base/error-table.js'
-import { checkoutImage, flagName, mailerInProduction } from './services.js'
+import { rolloutFields } from '../../src/tasks/provisioning/index.js'
+import { checkout, checkoutImage, flagName, mailerInProduction } from './services.js'
 import { approve, carry, wasProposed, type Setup } from './setup.js'
 
 const deployments = [
@@ -26,6 +27,17 @@ const stagingPolicy = {
       secrets: 'sealed',
     },
   ],
+}
+
+/** A real cluster has these fields for all of production. Here the first changes should take effect at once. */
+export async function addStages(setup: Setup): Promise<void> {
+  const rule = {
+    id: 'checkout-database',
+    paths: [`${checkout.prefix}database/**`],
+    ...rolloutFields({ nodes: setup.file.nodes.length, stages: true }),
+  }
+  const policy = `/sys/policies/checkout=${JSON.stringify({ format: 1, rules: [rule] })}`
+  await carry(setup, "Require stages for checkout's database", ['propose', '--set', policy])
 }
 
 export async function addStaging(setup: Setup): Promise<void> {

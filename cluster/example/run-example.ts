@@ -8,8 +8,9 @@ import { connect } from '../../src/client/api/index.js'
 import type { ClusterFile } from '../../src/tasks/provisioning/launcher/index.js'
 import { addService, setFirstValues } from './add-service.js'
 import { Background } from './background.js'
+import { sendCustomers } from './customers.js'
 import { unfinishedMarkOf } from './first-change.js'
-import { addDeployments, addStaging, addSwitch } from './routine.js'
+import { addDeployments, addStages, addStaging, addSwitch } from './routine.js'
 import { checkout, otherServices, placeOf, type ExampleService } from './services.js'
 import type { Setup } from './setup.js'
 
@@ -39,7 +40,10 @@ export function runExample(file: ClusterFile, print: Print): () => Promise<void>
   const fill = async (): Promise<void> => {
     await rm(logFile, { force: true })
     await start(checkout)
-    if (isUnfinished) await addStaging(setup)
+    if (isUnfinished) {
+      await addStages(setup)
+      await addStaging(setup)
+    }
     for (const service of otherServices)
       if (isUnfinished || hasJoined(file, service)) await start(service)
     if (!isUnfinished) return
@@ -65,20 +69,30 @@ async function run(
   service: ExampleService,
   print: Print,
 ): Promise<void> {
-  const { id, prefix, program, portOffset, options } = service
+  const { id, prefix, program, portOffsets, options } = service
   const app = placeOf(file, id, 'app')
   const script = path.join(app, `${program}.mjs`)
   await copyFile(path.join(import.meta.dirname, `${program}.js`), script)
   // A trial sees only files that everybody may read.
   await Promise.all([chmod(app, 0o755), chmod(script, 0o644)])
-  const page = file.nodes[0]?.status ?? ''
-  const { host, port } = splitAddress(page)
-  const url = new URL(`http://${page}/`)
-  url.port = String(port + portOffset)
-  const command = [process.execPath, path.basename(script), host, url.port]
+  const urls = portOffsets.map((offset) => urlAbovePage(file, offset))
   background.signal.throwIfAborted()
   const gap = service === checkout ? '\n' : ''
-  print(`${gap}Starting the example service ${id} at ${url.href}. It reads ${prefix}.`)
-  const words = ['exec', '--dir', placeOf(file, id, 'cluster'), ...options, '--health', url.href]
-  await background.run([...words, '--', ...command], { cwd: app })
+  print(`${gap}Starting the example service ${id} at ${urls.join(' and ')}. It reads ${prefix}.`)
+  const exec = ['exec', '--dir', placeOf(file, id, 'cluster'), ...options]
+  const replicas = urls.map(async (url, n) => {
+    const words = [...exec, '--replica', `${id}-${n + 1}`, '--health', `${url.href}health`]
+    const command = [process.execPath, path.basename(script), splitAddress(url.host).host, url.port]
+    const ended = new AbortController()
+    if (service === checkout) void sendCustomers(url, ended.signal)
+    await background.run([...words, '--', ...command], { cwd: app }).finally(() => ended.abort())
+  })
+  await Promise.all(replicas)
+}
+
+function urlAbovePage({ nodes: [first] }: ClusterFile, offset: number): URL {
+  const page = first?.status ?? ''
+  const url = new URL(`http://${page}/`)
+  url.port = String(splitAddress(page).port + offset)
+  return url
 }

@@ -8,8 +8,8 @@ export interface ExampleService {
   readonly id: string
   readonly prefix: string
   readonly program: 'checkout' | 'mailer'
-  /** It listens this far above the first node's page, so that several example clusters can run at once. */
-  readonly portOffset: number
+  /** Each replica listens this far above the first node's page, so that several example clusters can run at once. */
+  readonly portOffsets: readonly number[]
   /** Further options of `exec`. */
   readonly options: readonly string[]
   readonly values: Readonly<Record<string, Json>>
@@ -23,14 +23,14 @@ export const checkoutImage = (version: string): string =>
 /** No job deploys anything here, so both environments stay on this version, whatever is approved. */
 const runs = ['--artifact', checkoutImage('1.4')]
 
-/** The README has its reader try changes with this one. */
+/** The README has its reader try changes with this one. A stage needs a second replica to compare with. */
 export const checkout: ExampleService = {
   id: 'checkout',
   prefix: '/prod/checkout/',
   program: 'checkout',
-  portOffset: 50,
+  portOffsets: [50, 54],
   options: [...runs, '--trial'],
-  values: { currency: 'EUR' },
+  values: { currency: 'EUR', 'database/timeout_ms': 2000 },
 }
 
 export const flagName = 'flags/weekly-digest'
@@ -45,7 +45,7 @@ function mailer(id: string, prefix: string, portOffset: number, percent: number)
     id,
     prefix,
     program: 'mailer',
-    portOffset,
+    portOffsets: [portOffset],
     options: ['--serve', '127.0.0.1:0'],
     values: { sender: 'news@shop.example', [flagName]: flag },
     secret: 'smtp_password',
@@ -61,9 +61,8 @@ export const otherServices: readonly ExampleService[] = [
     ...checkout,
     id: 'checkout-staging',
     prefix: '/staging/checkout/',
-    portOffset: 53,
-    options: runs,
-    values: { currency: 'EUR', items: 30 },
+    portOffsets: [53],
+    values: { ...checkout.values, items: 30 },
   },
 ]
 

@@ -55,7 +55,7 @@ await t.test('a change waits, and three clicks approve it', async (t) => {
   const trial = skipWithoutBubblewrap ? /not tried by checkout/i : 'checkout starts with this'
   // The service first has to join and start.
   await page.getByText(trial).first().waitFor({ timeout: 120_000 })
-  await page.getByText('Goes to checkout in prod (1 replica)').waitFor()
+  await page.getByText('Goes to checkout in prod (2 replicas)').waitFor()
   await picture(page, 'example-trial')
   await approve()
   await button('Continue as carol').waitFor()

@@ -175,7 +175,7 @@ export async function finishService(
   output.note('Keep that folder secret, and keep a copy. Replicas share it.')
   output.note(
     escapeLine(
-      `Next: countersign exec${(service.defaultPrefixes ?? scope.prefix) === undefined ? ' PREFIX/' : ''}${as}${where} -- PROGRAM`,
+      `Next: countersign exec${(service.defaultPrefixes ?? scope.prefix) === undefined ? ' PREFIX/' : ''}${as}${where} --health URL --trial -- PROGRAM`,
     ),
   )
 }

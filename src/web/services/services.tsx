@@ -167,7 +167,7 @@ function FirstSteps() {
         </li>
         <li>
           Start it on its machine.
-          <pre>countersign exec -- ./shop</pre>
+          <pre>countersign exec --health http://127.0.0.1:8080/health --trial -- ./shop</pre>
         </li>
       </ol>
     </Panel>

@@ -4,6 +4,8 @@ import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
+import { reservePort } from '../../../cluster/testing/harness/ports.js'
+import { skipWithoutBubblewrap } from '../../support/bubblewrap.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import { openHomes, wordsOf, type Started } from './homes.js'
 
@@ -17,6 +19,9 @@ const [steps = [], fileSteps = []] = page.split('## If your program reads a file
 )
 /** What the addresses and the words in capitals stand for in this run. */
 const actual = new Map(['5', '11', '12', '13'].map((n) => [`10.0.0.${n}`, loopbackHosts(1).join()]))
+/** As in the rehearsal, each program has a port of its own. */
+const ports = new Map<string, string>()
+for (const who of ['shop', 'shop-staging', 'replica']) ports.set(who, String(await reservePort()))
 /** The last command at each prompt. */
 const latest = new Map<string, Started>()
 let changes = 0
@@ -35,13 +40,16 @@ function save(who: string, name: string, text = fileOnPage(name)): void {
 
 /** Adds only what stands for the answers at a terminal, and patience for a busy machine. */
 function type(who: string, line: string): Started {
+  const PORT = ports.get(who) ?? ''
   const [command = '', ...words] = wordsOf(
-    line.replace(/10\.0\.0\.\d+|INVITATION|CHANGE-\d+/g, (word) => actual.get(word) ?? word),
+    line
+      .replace(':8080/', `:${PORT}/`)
+      .replace(/10\.0\.0\.\d+|INVITATION|CHANGE-\d+/g, (word) => actual.get(word) ?? word),
   )
   const more = command === 'init' ? '--expect-people 4 --expect-nodes 3' : '--yes --timeout 90s'
   // The tests after the page's own commands find a service's key folder by its variable.
   const hasJoined = who === 'shop' && command !== 'join' && !words.includes('--dir')
-  const variables = hasJoined ? { COUNTERSIGN_DIR: folderOf(who) } : {}
+  const variables = { PORT, ...(hasJoined && { COUNTERSIGN_DIR: folderOf(who) }) }
   const started = homes.start(who, [command, ...wordsOf(more), ...words], variables)
   latest.set(who, started)
   return started
@@ -120,6 +128,18 @@ await t.test('the page works as it is written', async (t) => {
   await at('shop-staging').says(/pool 20/)
   await at('shop').says(/pool 20[^]*pool 10/)
   t.match(await succeeds(type('dave', 'diff /prod/')), 'POOL_SIZE')
+})
+
+await t.test('the replicas try a proposal', { skip: skipWithoutBubblewrap }, async (t) => {
+  const text = await succeeds(
+    type('alice', 'propose --delete /staging/shop/DB_PASSWORD --title No'),
+  )
+  const id = /^change (\w+)/m.exec(text)?.[1] ?? ''
+  let shown = ''
+  while (!/Trial of shop-staging (passed|failed)|Cannot tell/.test(shown))
+    shown = await succeeds(type('alice', `show ${id}`))
+  t.match(shown, 'shop-staging does not start with this')
+  await succeeds(type('alice', `withdraw ${id}`))
 })
 
 await t.test('a program that reads a file gets it as it was imported', async (t) => {

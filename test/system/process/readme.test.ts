@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import { reservePort } from '../../../cluster/testing/harness/ports.js'
 import { distPath, runProgram } from '../../../cluster/testing/harness/program.js'
-import { patternOf, stepsOf } from '../../support/console-steps.js'
+import { patternOf, stepsOf, wordsOf } from '../../support/console-steps.js'
 import { readRepositoryFile, repositoryRoot } from '../../support/repository.js'
 import { startProgram } from '../../support/started-program.js'
 
@@ -18,8 +18,8 @@ t.setTimeout(600_000)
 const cwd = t.testdir({ 'package.json': readRepositoryFile('package.json') })
 await symlink(distPath, path.join(cwd, 'dist'))
 
-// The last port is that of the example service.
-const basePort = await reservePort([1, 2, 3, 101, 102, 103, 201, 202, 203, 251])
+// The ports from 251 on are those of the example's services.
+const basePort = await reservePort([1, 2, 3, 101, 102, 103, 201, 202, 203, 251, 252, 253, 254, 255])
 
 const sectionOf = (page: string, heading: string): string =>
   readRepositoryFile(page)
@@ -34,11 +34,36 @@ async function shell(lines: string, folder = cwd): Promise<string> {
   return (await promisify(execFile)('sh', ['-ec', lines], { cwd: folder })).stdout
 }
 
-await t.test('the status names a killed node, and a program still makes a change', async (t) => {
-  await runProgram(['init', '--example', '--dir=.countersign', `--base-port=${basePort}`], { cwd })
-  const started = startProgram(t, [], { cwd, program: path.join(distPath, 'cluster', 'start.js') })
-  await started.printed('Ctrl-C stops the nodes')
+await runProgram(['init', '--example', '--dir=.countersign', `--base-port=${basePort}`], { cwd })
+const started = startProgram(t, [], { cwd, program: path.join(distPath, 'cluster', 'start.js') })
+await started.printed('The example is complete')
 
+await t.test('a change that fails requests is undone', async (t) => {
+  const steps = stepsOf(sectionOf('README.md', 'Break a service'))
+  t.equal(steps.length, 4)
+  const withoutIds = (text: string): string => text.replace(/\b[0-9a-f]{8,32}\b/g, '...')
+  let id = ''
+  for (const { command, shown } of steps) {
+    const words = wordsOf(command.replace('7e01', id)).slice(1)
+    const { stdout, stderr } = await runProgram([...words, '--dir=.countersign'], { cwd })
+    id ||= /^change (\w+)/m.exec(stdout)?.[1] ?? ''
+    for (const line of shown) t.match(stdout + stderr, patternOf(withoutIds(line)), line)
+  }
+  const answer = async (offset: number) => fetch(`http://127.0.0.1:${basePort + offset}/metrics`)
+  for (const offset of [251, 255]) {
+    let counts = ''
+    // The replica that had the change counts from 0 again after its restart.
+    while (!counts.includes('status="504"} 0\n')) {
+      await delay(200)
+      counts = await answer(offset).then(
+        (one) => one.text(),
+        () => '',
+      )
+    }
+  }
+})
+
+await t.test('the status names a killed node, and a program still makes a change', async (t) => {
   const program = sectionOf('README.md', 'Propose and approve from a program')
   await writeFile(path.join(cwd, 'change.mjs'), codeIn(program))
   const steps = stepsOf(program + sectionOf('README.md', 'Kill a node'))
