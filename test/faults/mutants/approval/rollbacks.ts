@@ -104,7 +104,7 @@ export const rollbackMutants: readonly Mutant[] = [
     name: 'rollback by one service',
     breaks: 'the reports of one service undo a change that mostly concerns others',
     source: 'rollback by detectors',
-    file: 'src/domain/rollouts/verdict/verdicts.ts',
+    file: 'src/domain/rollouts/verdict/ruling.ts',
     find: '(yield* isOutweighed(failure.failed, change.reach, reporters, sight.reads))',
     replace: 'false',
   },

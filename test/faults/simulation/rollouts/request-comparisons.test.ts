@@ -164,7 +164,7 @@ await t.test('earlier values that crash the program cost one replica a restart',
 
 for (const [name, size, fields, verdict] of [
   ['the only replica of a service', 1, {}, 'untested'],
-  ['a replica with an emergency', 2, { kind: 'emergency', reason: 'It burns' }, 'protected'],
+  ['a replica with an emergency', 2, { kind: 'emergency' }, 'protected'],
 ] as const) {
   await t.test(`${name} is not restarted, and people are told`, async (t) => {
     const shop = await open({ size })

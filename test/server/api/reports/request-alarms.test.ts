@@ -43,7 +43,7 @@ await t.test('an open change has a forecast, for those who may read its paths', 
   const [service] = forecastOf({ ...pool, stages })?.services ?? []
   t.match(service, { sees: 'requests', perSecond: 30, noticedMs: Number, limit: undefined })
   t.match(forecastOf(pool)?.services, [{ limit: 'all-at-once' }])
-  t.match(forecastOf({ ...pool, kind: 'emergency', rationale: 'Down' })?.services, [
+  t.match(forecastOf({ ...pool, kind: 'emergency' })?.services, [
     { limit: 'protected' },
   ])
   t.equal(forecastOf(pool, false), undefined)
