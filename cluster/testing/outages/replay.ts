@@ -135,7 +135,8 @@ export class Replay {
     const [evidence] = value.detections[0]?.detached ?? []
     const { stragglers } = (JSON.parse(Buffer.from(evidence ?? []).toString()) as Evidence).value
     const states = new Set(stragglers.map(({ state }) => noticedBy[state] ?? state))
-    return [...states].join(', ')
+    // Harmed requests make no replica a straggler.
+    return [...states].join(', ') || 'the requests'
   }
 
   /** An error of the cluster, such as during an election, only makes it ask again. */

@@ -5,7 +5,7 @@ import { Histogram, register } from 'prom-client'
 
 const { HOST, PORT, DATABASE, BACKEND } = process.env
 const { CHECKOUT = 'old', CACHE_TTL = '12', PATTERN = '', FORWARD = 'all' } = process.env
-const { DOWNLOADS = '/files/' } = process.env
+const { DOWNLOADS = '/files/', TOKEN = 'valid', BLOCKED } = process.env
 
 const durations = new Histogram({
   name: 'http_request_duration_seconds',
@@ -24,6 +24,7 @@ async function askDatabase() {
 async function statusOfNext() {
   const n = ++requests
   await delay(takesMs)
+  if (TOKEN === '') return 403
   if (BACKEND !== 'shop') return 502
   const isCheckout = n % 5 === 0
   if (isCheckout && CHECKOUT !== 'old') return 500
@@ -38,6 +39,7 @@ createServer(async ({ url }, response) => {
     response.setHeader('content-type', register.contentType).end(await register.metrics())
     return
   }
+  if (url !== '/health' && BLOCKED === 'balancer') return
   const end = durations.startTimer()
   const status = url === '/health' ? 200 : await statusOfNext()
   response.writeHead(status).end(`${DOWNLOADS}manual.pdf, found in ${takesMs} ms`)
