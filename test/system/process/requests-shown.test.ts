@@ -54,7 +54,13 @@ await t.test('a stage shows both groups, and its rollback quotes their counts', 
     paths: ['/prod/shop/**'],
     need: [{ count: 2, group: 'operators' }],
     bake: { for: '15m', overlap: 'allow', reports: { from: ['operators'] } },
-    rollback: { plan: 'inverse', by: [{ count: 2, group: 'detectors' }] },
+    rollback: {
+      plan: 'inverse',
+      by: [
+        { count: 1, group: 'operators' },
+        { count: 2, group: 'detectors' },
+      ],
+    },
   }
   await cluster.carry('Rules', { '/sys/policies/shop': { format: 1, rules: [rule] } })
   const signer = await cluster.signerOf('alice')

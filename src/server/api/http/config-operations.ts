@@ -4,6 +4,7 @@ import type {
   PlainReport,
   ReadMode,
   ReportDetails,
+  RequestCounts,
   UnitProblem,
   UnitReport,
 } from '../../../core/approval/index.js'
@@ -128,7 +129,7 @@ export const configOperations = described(
 /** The other details serve our own programs, and config.proto describes them. */
 type OwnProgramsReport = Omit<
   UnitReport,
-  'person' | Exclude<keyof ReportDetails, 'artifact' | 'readMode' | 'isWaiting'>
+  'person' | Exclude<keyof ReportDetails, 'artifact' | 'readMode' | 'isWaiting' | 'requests'>
 >
 
 const unit = objectOf<OwnProgramsReport>(
@@ -157,6 +158,13 @@ const unit = objectOf<OwnProgramsReport>(
       }),
     ),
     isWaiting: optional(explained(boolean, 'It waits for its first values.')),
+    requests: optional(
+      objectOf<RequestCounts>({
+        total: explained(integer, 'The requests that it has answered since its start.'),
+        errors: explained(integer, 'Those that have failed.'),
+        durations: optional(explained(listOf(integer), 'The requests in each bucket of time.')),
+      }),
+    ),
   },
   'ReplicaReport',
 )

@@ -10,6 +10,7 @@ import { unwellPatienceMs } from '../../../../src/server/node/notifications/limi
 import { plainText } from '../../../../src/server/node/notifications/phrase.js'
 import { noticeSources, publicAdoption } from '../../../../src/server/start/notice-sources.js'
 import { IncidentScene } from '../../../support/incident-scene.js'
+import { emergency } from '../../../support/state-machine/emergencies.js'
 import { stages } from '../../../support/state-machine/tallies.js'
 
 /** Each replica answers ten requests a second, of which this many fail. */
@@ -43,9 +44,7 @@ await t.test('an open change has a forecast, for those who may read its paths', 
   const [service] = forecastOf({ ...pool, stages })?.services ?? []
   t.match(service, { sees: 'requests', perSecond: 30, noticedMs: Number, limit: undefined })
   t.match(forecastOf(pool)?.services, [{ limit: 'all-at-once' }])
-  t.match(forecastOf({ ...pool, kind: 'emergency' })?.services, [
-    { limit: 'protected' },
-  ])
+  t.match(forecastOf(emergency(pool.set))?.services, [{ limit: 'protected' }])
   t.equal(forecastOf(pool, false), undefined)
   t.equal(forecastOf({ by: 'alice', set: { '/prod/unread': 1 } }), undefined)
 })
