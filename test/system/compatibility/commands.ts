@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process'
 import { subscribe } from 'node:diagnostics_channel'
 import type { TextSink } from '../../../src/cli/environment.js'
 import type { runCommandLine } from '../../../src/cli/program.js'
-import { addedCommands, addedQuestions } from './renamed.js'
+import { addedCommands, addedQuestions, leftToRelease } from './renamed.js'
 
 type Stream = 'stdout' | 'stderr'
 
@@ -16,8 +16,14 @@ export interface Command {
 /** In the order of their starts. */
 export const commands: Command[] = []
 
-export function recorded(run: typeof runCommandLine): typeof runCommandLine {
+type Run = typeof runCommandLine
+
+/** `released` is the URL of the release's own command. */
+export function recorded(own: Run, released: string): Run {
   return async (argv, environment) => {
+    const run = argv.some((word) => leftToRelease.includes(word))
+      ? ((await import(released)) as { readonly runCommandLine: Run }).runCommandLine
+      : own
     const command: Command = { argv, writes: [] }
     if (!addedCommands.includes(argv.find((word) => !word.startsWith('-')) ?? ''))
       commands.push(command)

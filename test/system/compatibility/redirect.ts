@@ -97,7 +97,7 @@ function exportLine(release: Build, product: Build, file: string, name: string):
     return `export { ${own} as ${name} } from ${source}`
   return `import { ${name} as run } from ${source}
 import { recorded } from ${JSON.stringify(new URL('commands.js', import.meta.url))}
-export const ${name} = recorded(run)`
+export const ${name} = recorded(run, ${JSON.stringify(pathToFileURL(path.join(release.dist, file)))})`
 }
 
 /** Returns the product's module that has the name. Harnesses also import internal names, which are free to move. */

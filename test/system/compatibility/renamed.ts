@@ -14,7 +14,23 @@ export const movedPaths: readonly (readonly [old: string, now: string])[] = []
 export const rewordings: readonly (readonly [old: string, now: string])[] = []
 
 /** Code of the last release's tests with which they would wait for ever or could not begin, each with its replacement. No assertion is edited. */
-export const repairs: typeof rewordings = []
+export const repairs: typeof rewordings = [
+  // These take the changelog's steps: evidence asks for its proof, and stages wait only for a known service.
+  ['url, "--evidence", folder,', 'url, "--with-proof", "--evidence", folder,'],
+  ['--evidence=open', '--with-proof --evidence=open'],
+  ['export --evidence=q1', 'export --with-proof --evidence=q1'],
+  ['--evidence=usual', '--with-proof --evidence=usual'],
+  ['"--evidence=q1",', '"--with-proof", "--evidence=q1",'],
+  [
+    'lacks reports": {\n    async arrange({ set }) {',
+    'lacks reports": {\n    async arrange({ name, a, set }) { await put(`/sys/services/${name}`, { name, reads: [a], calls: [] });',
+  ],
+  // The gate now reads the target's other changes before its own.
+  [
+    'await (done ??= happens(changeId));',
+    'if (read.value.paths.includes(pathOf(build))) await (done ??= happens(changeId));',
+  ],
+]
 
 /** Commands that the last release lacks. Its tests that go through all commands run these too. */
 export const addedCommands: readonly string[] = []
@@ -23,3 +39,6 @@ export const addedCommands: readonly string[] = []
 export const addedQuestions: readonly (readonly [question: string, answer: string])[] = [
   ['Send each change to a tenth', 'n'],
 ]
+
+/** Options that are gone, with which tests set their scene. The release runs such a command, and this build all that follow. */
+export const leftToRelease: readonly string[] = ['--feature-level']
