@@ -80,24 +80,35 @@ async function measure(harness: ProcessCluster, edges: readonly Edge[], size: ty
   await wait()
   const idle = await sharesDuring(pids, wait)
   const stop = new AbortController()
+  let isCounting = false
   const names = Array.from({ length: size.units }, (_, n) => `unit-${n}`)
   const fleet = Promise.all(
     edges.map(({ url }, at) => {
       const own = names.filter((_name, n) => n % edges.length === at)
-      return report(url, own, stop.signal)
+      return report(url, own, stop.signal, () => isCounting)
     }),
   )
   async function underLoad() {
     progress(`${size.units} units report`)
     await wait()
     const steady = await sharesDuring(pids, wait)
+    progress('they count their requests')
+    isCounting = true
+    await wait()
+    const counting = await sharesDuring(pids, wait)
     progress('a rollout')
     const rollout = await sharesDuring(pids, () => rollOut(harness, size))
     stop.abort()
     const nodes = harness.cluster.nodes.map(({ id }, at) => {
       const own = idle.shares[at] ?? 0
       const above = ({ shares }: Pick<typeof idle, 'shares'>): number => (shares[at] ?? 0) - own
-      return { id, idle: own, steady: above(steady), rollout: above(rollout) }
+      return {
+        id,
+        idle: own,
+        steady: above(steady),
+        counting: above(counting),
+        rollout: above(rollout),
+      }
     })
     const logUrl = `http://${harness.cluster.file.nodes[0]?.status ?? ''}/tlog`
     const entries = await entriesBetween(logUrl, rollout.value)
@@ -163,8 +174,8 @@ async function activated(harness: ProcessCluster, stages: readonly Stage[]): Pro
 function print({ units, edges }: typeof full, { nodes, entries, rolloutSeconds }: Figures): void {
   const percent = (share: number): string => `${(share * 100).toFixed(1)} %`.padStart(12)
   const rows = nodes.map(
-    ({ id, idle, steady, rollout }) =>
-      id.padEnd(16) + [idle, steady, rollout].map(percent).join(''),
+    ({ id, idle, steady, counting, rollout }) =>
+      id.padEnd(16) + [idle, steady, counting, rollout].map(percent).join(''),
   )
   const stages = entries.map((counts, at) => {
     const all = Object.values(counts).reduce((sum, count) => sum + count, 0)
@@ -174,7 +185,7 @@ function print({ units, edges }: typeof full, { nodes, entries, rolloutSeconds }
   console.log(`${cores} cores, Node ${process.version}; ${units} units report through ${edges} edges to three nodes; \
 a rollout of ${rolloutSeconds.toFixed(0)} s
 
-share of a core         idle   + reports   + rollout
+share of a core         idle   + reports with counts   + rollout
 ${rows.join('\n')}
 
 ${stages.join('\n')}`)
