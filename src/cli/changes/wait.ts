@@ -24,6 +24,7 @@ import type { Adoption } from '../../domain/rollouts/index.js'
 import { explain } from '../failure-text.js'
 import { createLog, type Output } from '../output.js'
 import { adoptionSentence } from '../present/adoption.js'
+import { countsText } from '../present/cause.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import type { ChangeView } from '../../domain/queries/index.js'
@@ -276,7 +277,11 @@ class Wait {
         change,
       })
     }
-    const adoption = await adoptionIfKnown(this.#context.client, change.changeId)
+    const { client, signal } = this.#context
+    const adoption = await adoptionIfKnown(client, change.changeId)
+    const incident = await client.getIncident(change.changeId, { signal }).catch(() => null)
+    const counts = incident === null ? undefined : countsText(incident.value)
+    if (counts !== undefined) this.#log.note(`Requests: ${counts}`)
     const standing = { change, ...(adoption && { adoption }) }
     const now = adoption === undefined || adoption.units === 0 ? '.' : `: ${this.#text(standing)}`
     const message = `Change ${this.#id} was rolled back${now}`

@@ -1,6 +1,5 @@
-import { isOpen, isStandingPath, restoreId, unitReportsTrigger } from '../../core/approval/index.js'
-import { readEvidence } from '../../domain/incidents/index.js'
-import { keepsRunningText, quotedCounts } from '../../domain/wording/documents/index.js'
+import { isOpen, isStandingPath, restoreId } from '../../core/approval/index.js'
+import { keepsRunningText } from '../../domain/wording/documents/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
   findingsOfChecks,
@@ -31,11 +30,12 @@ import type {
   IncidentView,
 } from '../../domain/queries/index.js'
 import type { OpenChange, UnitsOfChange } from '../../client/changes/index.js'
-import { openEvidence, openReport } from '../../client/api/index.js'
+import { openReport } from '../../client/api/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { adoptionLine } from './adoption.js'
+import { causeText } from './cause.js'
 import { requestLines } from './requests.js'
 import { stragglerLines } from './stragglers.js'
 import { checkSection } from './checks.js'
@@ -193,16 +193,6 @@ function rollbackWriteLines({ rollbackWrites, reviewed }: OpenChange, style: Sty
     }),
     ...(doubt === undefined ? [] : [`${style.yellow('warning')}: ${doubt}`]),
   ]
-}
-
-function causeText({ trigger = '', detections }: IncidentView, changeId: string): string {
-  const detection = detections.find((one) => one.trigger === unitReportsTrigger)
-  const counts = detection && quotedCounts(readEvidence(openEvidence(detection)))
-  const cause =
-    trigger === unitReportsTrigger
-      ? escapeLine(counts ?? 'replicas failed with it')
-      : `the metric ${escapeLine(trigger)} went bad`
-  return `${cause}: countersign incident show ${shortId(changeId)}`
 }
 
 type ShownChange = OpenChange & UnitsOfChange & { readonly incident?: IncidentView | undefined }
