@@ -44,7 +44,7 @@ export async function replayStory(
   }
   try {
     await replay.settle(ids)
-    await delay(pastMs)
+    await delay(story.pastMs ?? pastMs)
     for (let n = 0; n < harmless; n++) await addHarmless()
     await Promise.all([replay.settle(ids), bad ? undefined : meanwhile()])
     const harmed = fleet.harm.units

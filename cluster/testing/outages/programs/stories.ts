@@ -17,6 +17,8 @@ export interface Story extends Service {
   readonly what: string
   /** How many harmless changes follow the import, close together. */
   readonly harmless?: number
+  /** How long the replicas serve before the changes, if not for their program's usual time. */
+  readonly pastMs?: number
   readonly bad?: Readonly<Record<string, string>>
   /** What happens during the story's last rollout. */
   readonly meanwhile?: 'deployment' | 'scale-down' | 'harmless change'
@@ -59,6 +61,8 @@ export const stories: readonly Story[] = [
     program: 'store', bad: { BACKEND: 'blog' } },
   { name: 'dropped-header', what: 'one request in twenty needs a header that is dropped (Cloudflare 2022-10)',
     program: 'store', bad: { FORWARD: 'some' } },
+  { name: 'dropped-header-later', what: 'the same, on replicas that have served for five minutes',
+    program: 'store', pastMs: 300_000, bad: { FORWARD: 'some' } },
   { name: 'slow-pattern', what: 'a pattern makes each answer take a second (Cloudflare 2019-07)',
     program: 'store', bad: { PATTERN: '.*(?:.*=.*)' } },
   { name: 'short-cache', what: 'a shorter cache overloads a shared database once most replicas have it (GitHub 2026-02)',
