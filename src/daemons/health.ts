@@ -2,7 +2,7 @@
 import { pause } from '../base/backoff.js'
 import { systemCodeOf } from '../base/errors.js'
 import { steadyNow } from '../base/steady-time.js'
-import type { DatedProblem } from '../client/replica/index.js'
+import { probeAgent, type DatedProblem } from '../client/replica/index.js'
 import { runCommand, type TakeOutput, type TimedCommand } from './run-command.js'
 
 /** Time for one health check. Exceeded: the check has failed. See docs/reference/limits.md#exec. Unlisted. */
@@ -146,8 +146,9 @@ export async function askHealth(
     const fail = (error: Error): void => {
       resolve(signal.aborted ? 'timed out' : `got no answer (${systemCodeOf(error) ?? error.name})`)
     }
+    const headers = { 'user-agent': probeAgent }
     // As a kubelet does: the program is asked by an address that its certificate rarely names.
-    get(check, { agent: false, signal, rejectUnauthorized: false }, (response) => {
+    get(check, { agent: false, signal, headers, rejectUnauthorized: false }, (response) => {
       const { statusCode = 0 } = response.resume()
       if (statusCode >= 400) resolve(`got the status ${statusCode}`)
       else if (typeof output !== 'function') resolve(null)

@@ -7,6 +7,8 @@ export const cacheCharactersMax = 64 * 1024 * 1024
 export const usualStartMs = 5_000
 /** Time for one call of `validate`. Exceeded: the values are refused. */
 export const validateMsMax = 10_000
+/** Time until a service begins to answer a request. Exceeded: the request counts as failed. */
+export const answerMsMax = 30_000
 
 // Users do not meet the rest.
 /** How often an unchanged cache is rewritten. This bounds the error of the values' age after a restart. */

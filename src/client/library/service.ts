@@ -1,6 +1,6 @@
 /** A service that uses the library, as the program of its unit. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { isLayoutPath, listOfPart } from '../../core/approval/index.js'
+import { isLayoutPath, listOfPart, type RequestCounts } from '../../core/approval/index.js'
 import { messageOf, type CountersignError } from '../../base/errors.js'
 import {
   refusalBy,
@@ -16,6 +16,7 @@ import { SecretOpener } from '../api/secrets/secret-opener.js'
 import { findClashes, refuseClashes } from '../../domain/formats/settings/several-prefixes.js'
 import { LiveConfig, warn, type Source } from './config.js'
 import { validateMsMax } from './limits.js'
+import { ServedRequests } from './served-requests.js'
 import type { ConfigOptions } from './types.js'
 import type { UnitSource } from './unit-source.js'
 
@@ -36,6 +37,7 @@ interface Use {
 
 export class Service implements Program, Source {
   readonly #parts: Parts
+  readonly #requests = new ServedRequests()
   #use: Use | undefined
   #onFirstValues: (() => void) | undefined
   #isClosed = false
@@ -50,6 +52,7 @@ export class Service implements Program, Source {
   async start(): Promise<void> {
     const { source, config } = this.#parts
     await source.start(this)
+    if (source.reporter !== undefined) this.#requests.start()
     // Also a service that still waits for its first values must hear that it has lost the cluster.
     setImmediate(() => config.opened())
     if (this.#use === undefined)
@@ -103,6 +106,10 @@ export class Service implements Program, Source {
     return this.#isHealthy() ? 'healthy' : 'failing'
   }
 
+  requests(): RequestCounts | undefined {
+    return this.#requests.counts
+  }
+
   noteHealth(): void {
     const { unit } = this.#parts.source
     // Nothing may be written once `close` has resolved.
@@ -133,6 +140,7 @@ export class Service implements Program, Source {
   close(): Promise<void> {
     this.noteHealth()
     this.#isClosed = true
+    this.#requests.stop()
     return this.#parts.source.close()
   }
 

@@ -23,7 +23,7 @@ export { faultOf, refusalBy, type Program, type Rejection, type Step } from './p
 export { OpenedSecrets, withoutSecrets } from './reasons.js'
 export { replicasOf, withReplicas } from './replicas.js'
 export { Reporter, type DatedProblem } from './reporter.js'
-export { isProbePath, RequestCounter } from './request-counter.js'
+export { isProbePath, probeAgent, RequestCounter } from './request-counter.js'
 export { listIfStaged, type StagedSource } from './staged-changes.js'
 export { narrowedTo, recordOf, storedOf, valuesIn, type StoredRecord } from './stored-record.js'
 export { withinTime } from './time.js'

@@ -4,6 +4,9 @@ import { durationBoundsMs, type RequestCounts } from '../../core/approval/index.
 const probePaths =
   /^\/(?:(?:actuator|q|-)\/|(?:api\/)?(?:_{0,2}health(?:z|[-_]?check)?|livez|readyz|metrics)(?:[/?]|$)|(?:live|liveness|ready|readiness|ping|up)\/?(?:\?|$))/
 
+/** The `User-Agent` of our own health checks and scrapes. */
+export const probeAgent = 'countersign-probe'
+
 /** True for the usual paths of health checks and of metrics. */
 export const isProbePath = (path: string): boolean => probePaths.test(path)
 
@@ -14,7 +17,11 @@ export class RequestCounter {
 
   get counts(): RequestCounts {
     const durations = [...this.#durations]
-    return { total: this.#total, errors: this.#errors, ...(durations.some(Boolean) && { durations }) }
+    return {
+      total: this.#total,
+      errors: this.#errors,
+      ...(durations.some(Boolean) && { durations }),
+    }
   }
 
   /** `ms` is the time that each has taken, if that is known. */

@@ -2,8 +2,11 @@
 /** The configuration of a service: proven, followed, and kept for the day on which nobody answers. */
 import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import os from 'node:os'
 import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import {
   openConfig,
@@ -13,6 +16,7 @@ import {
   type ConfigValues,
 } from '../../../src/client/library/index.js'
 import { openUnit } from '../../../src/client/library/open-config.js'
+import { Service } from '../../../src/client/library/service.js'
 import { generateIdentity, sealValue } from '../../../src/client/api/index.js'
 import { Reporter } from '../../../src/client/replica/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
@@ -379,6 +383,24 @@ await t.test('a unit that has read nothing does not report as running', async (t
   t.equal(starts().length, 0)
   await on.open({ report: true, service: 'shop' })
   t.equal(starts().length, 1)
+})
+
+await t.test('a reporting service counts the requests of its server', async (t) => {
+  const on = await setup(t)
+  on.write('/prod/limit', 10)
+  const counted = t.capture(
+    Service.prototype,
+    'requests',
+    Reflect.get(Service.prototype, 'requests'),
+  )
+  await on.open({ service: 'shop', report: { everyMs: 100 } })
+  const server = createServer((_request, response) => response.writeHead(500).end())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => void server.close())
+  await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}/cart`)
+  const reported = () => counted.calls.find((call) => 'returned' in call && call.returned?.total)
+  while (reported() === undefined) await delay(20)
+  t.match(reported(), { returned: { total: 1, errors: 1 } })
 })
 
 await t.test('a restart gets the newest values, and none in between', async (t) => {
