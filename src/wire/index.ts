@@ -41,7 +41,7 @@ export {
   type Holding,
   type FetchQuery,
 } from './fetch-codec.js'
-export { decodeMetrics, type MetricPoint } from './otlp-metrics.js'
+export { decodeMetrics, type MetricPoint, type MetricsFormat } from './otlp-metrics.js'
 
 // The client API, used by server/grpc/ and client/.
 export { auditMethods } from './api/audit.js'

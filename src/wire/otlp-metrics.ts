@@ -25,6 +25,8 @@ export interface MetricPoint {
   readonly startMs: number
   readonly atMs: number
   readonly value: number
+  /** Only a histogram has it, and then `value` is its count. NaN if the exporter has left it out. */
+  readonly sum?: number
 }
 
 /** Returns the points of the wanted metrics. Throws MALFORMED_REQUEST or TOO_LARGE. */
@@ -88,10 +90,16 @@ function pointsOf(
   const name = memberOf(metric, 'name')
   if (typeof name !== 'string' || !isWanted(name)) return []
   const sum = memberOf(metric, 'sum')
-  const kind = kindOf(sum)
+  const histogram = memberOf(metric, 'histogram') ?? memberOf(metric, 'exponentialHistogram')
+  const isHistogram = histogram !== undefined && histogram !== null
+  const kind = isHistogram ? counterKindOf(histogram) : kindOf(sum)
   if (kind === null) return []
-  return listIn(sum ?? memberOf(metric, 'gauge'), 'dataPoints').flatMap((point) => {
-    const value = numberOf(memberOf(point, 'asDouble') ?? memberOf(point, 'asInt'))
+  return listIn(histogram ?? sum ?? memberOf(metric, 'gauge'), 'dataPoints').flatMap((point) => {
+    const value = numberOf(
+      isHistogram
+        ? memberOf(point, 'count')
+        : (memberOf(point, 'asDouble') ?? memberOf(point, 'asInt')),
+    )
     const hasNone = (numberOf(memberOf(point, 'flags')) & 1) === 1
     if (hasNone || !Number.isFinite(value)) return []
     const attributes = [...common, ...attributesOf(point)]
@@ -103,6 +111,7 @@ function pointsOf(
       startMs: millisecondsOf(memberOf(point, 'startTimeUnixNano')),
       atMs: millisecondsOf(memberOf(point, 'timeUnixNano')),
       value,
+      ...(isHistogram && { sum: numberOf(memberOf(point, 'sum')) }),
     }
   })
 }
@@ -110,9 +119,13 @@ function pointsOf(
 /** Returns null for a non-monotonic delta, whose absolute value cannot be known. */
 function kindOf(sum: unknown): MetricPoint['kind'] | null {
   if (sum === undefined || sum === null) return 'gauge'
-  const isDelta = memberOf(sum, 'aggregationTemporality') === 1
-  if (memberOf(sum, 'isMonotonic') === true) return isDelta ? 'increase' : 'total'
-  return isDelta ? null : 'gauge'
+  const kind = counterKindOf(sum)
+  if (memberOf(sum, 'isMonotonic') === true) return kind
+  return kind === 'increase' ? null : 'gauge'
+}
+
+function counterKindOf(data: unknown): 'total' | 'increase' {
+  return memberOf(data, 'aggregationTemporality') === 1 ? 'increase' : 'total'
 }
 
 function attributesOf(holder: unknown): Attributes {

@@ -22,7 +22,7 @@ for (const [format, file] of [
   ['json', 'export-1.json'],
   ['protobuf', 'export-1.bin'],
 ] as const satisfies readonly (readonly [MetricsFormat, string])[]) {
-  await t.test(`${format}: gauges and sums, and nothing else`, (t) => {
+  await t.test(`${format}: gauges, sums and the totals of histograms`, (t) => {
     const points = decodeMetrics(exported(file), format, every)
     const service = { 'service.name': 'payments' }
     t.same(points.map(shown), [
@@ -30,7 +30,9 @@ for (const [format, file] of [
       ['http.server.requests', 'total', 2, { ...service, 'http.route': '/refund' }],
       ['queue.length', 'gauge', 17, { ...service, shard: '3' }],
       ['connections', 'gauge', 5, service],
+      ['http.server.duration', 'total', 1, service],
     ])
+    t.equal(points.at(-1)?.sum, 12.5)
     for (const { atMs, startMs } of points) {
       t.ok(Number.isSafeInteger(atMs) && atMs >= startMs && startMs > 1.7e12)
     }
@@ -57,6 +59,8 @@ await t.test('an increase is told from a total; what says no value is left out',
   t.same(of({ gauge: { dataPoints: [{ ...point, flags: 1 }] } }), [])
   t.same(of({ gauge: { dataPoints: [{ timeUnixNano: '1' }] } }), [])
   t.same(of({ histogram: { dataPoints: [point] } }), [])
+  const timed = { aggregationTemporality: 1, dataPoints: [{ count: '4', sum: 0.5 }] }
+  t.match(of({ exponentialHistogram: timed }), [{ kind: 'increase', value: 4, sum: 0.5 }])
   t.end()
 })
 

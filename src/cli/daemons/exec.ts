@@ -66,7 +66,16 @@ interface Options extends ReaderOptions {
   readonly cache?: string | undefined
 }
 
-const forServices = ['onChange', 'health', 'metrics', 'ready', 'spread', 'trial', 'check', 'recheck']
+const forServices = [
+  'onChange',
+  'health',
+  'metrics',
+  'ready',
+  'spread',
+  'trial',
+  'check',
+  'recheck',
+]
 
 export function define(command: Command, open: OpenSession): void {
   addReaderOptions(command)
@@ -101,7 +110,10 @@ export function define(command: Command, open: OpenSession): void {
       `${usualStopMs / 1000}s`,
     )
     .option('--health <check>', 'URL or shell command that succeeds while the program is healthy')
-    .option('--metrics <source>', 'URL or name of the metric that counts its requests, or off (default: the usual ones, beside --health)')
+    .option(
+      '--metrics <source>',
+      'URL or name of the metric that counts its requests, or off (default: the usual ones, beside --health)',
+    )
     .option(
       '--start-timeout <time>',
       'time to become healthy (default: 5m; 30s or more at a restart)',
@@ -184,7 +196,10 @@ export function define(command: Command, open: OpenSession): void {
         inherited: environment.variables,
         workingDirectory: environment.workingDirectory,
       }
-      const metrics = options.metrics === undefined ? undefined : parseMetricsSource('--metrics', options.metrics, described.health)
+      const metrics =
+        options.metrics === undefined
+          ? undefined
+          : parseMetricsSource('--metrics', options.metrics, described.health)
       const cache =
         options.cache ??
         (joined &&

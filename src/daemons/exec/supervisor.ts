@@ -20,7 +20,7 @@ import {
 } from '../../client/replica/index.js'
 import { askHealth, Health, type HealthCheck } from '../health.js'
 import type { LocalPort } from '../local-port/index.js'
-import { scraperOf, type MetricsSource, type Scraper } from '../scrape/index.js'
+import { ProgramRequests, type MetricsSource } from '../scrape/index.js'
 import { isSameEnvironment, type Environment, type Environments } from './environments.js'
 import { expectsMoreValues, selectionWaitMsMax } from './first-start.js'
 import { Program, type Ending, type Launch } from './program.js'
@@ -98,7 +98,7 @@ export class Supervisor implements UnitProgram {
   /** How the program before this one ended, and how long it had run. */
   #former: { readonly ending: Ending; readonly ranMs: number } | undefined
   readonly #health: Health
-  readonly #scraper: Scraper | undefined
+  readonly #requests: ProgramRequests | undefined
   /** Set while it stops the program, or waits before the first start. */
   #busy: Promise<void> | undefined
   #selection: { untilMs?: number; isOver?: boolean } = {}
@@ -119,7 +119,7 @@ export class Supervisor implements UnitProgram {
     this.#source = source
     this.#environments = environments
     this.#health = new Health(options.startMs)
-    this.#scraper = source.reporter && scraperOf({ ...options, warn: options.note })
+    this.#requests = source.reporter && new ProgramRequests({ ...options, warn: options.note })
   }
 
   async run(): Promise<Ending> {
@@ -252,7 +252,7 @@ export class Supervisor implements UnitProgram {
   }
 
   requests(): RequestCounts | undefined {
-    return this.#scraper?.counts
+    return this.#requests?.counts
   }
 
   delays(): { readonly delayMs: number; readonly spreadMs: number } {
@@ -405,7 +405,7 @@ export class Supervisor implements UnitProgram {
     const { health: check, note } = this.#options
     const ask = check && (() => askHealth(check, Object.fromEntries(run.environment), 'ignore'))
     const verdicts = this.#health.watch({
-      ask: ask && (this.#scraper?.beside(ask) ?? ask),
+      ask: ask && (this.#requests?.beside(ask) ?? ask),
       revision: () => run.revision,
       signal: run.over.signal,
       setUnready: (failure) => this.#source.reporter?.setUnready(failure),

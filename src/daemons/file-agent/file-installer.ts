@@ -29,7 +29,7 @@ import {
   type Values,
 } from '../../client/replica/index.js'
 import { askHealth } from '../health.js'
-import { scraperOf, type Scraper } from '../scrape/index.js'
+import { ProgramRequests } from '../scrape/index.js'
 import { DriftWatch } from './drift-watch.js'
 import { FileCheck } from './file-check.js'
 import { createReporter, type Installer, type InstallerOptions } from './installer.js'
@@ -60,7 +60,7 @@ export class FileInstaller implements Installer, Program {
   readonly #unit: Unit
   readonly #check: FileCheck
   readonly #watch: ServiceWatch
-  readonly #scraper: Scraper | undefined
+  readonly #requests: ProgramRequests
   readonly #drift: DriftWatch
   readonly #proof: LoadProof
   #isInstalled = false
@@ -120,10 +120,15 @@ export class FileInstaller implements Installer, Program {
     }))
     const health = isOnce || reporter === undefined ? undefined : plan.health
     const { revision = 0 } = record.running?.values ?? {}
-    this.#scraper = scraperOf({ health, metrics: plan.metrics, warn })
+    this.#requests = new ProgramRequests({
+      health,
+      metrics: plan.metrics,
+      port: options.port,
+      warn,
+    })
     this.#watch = new ServiceWatch({
       ask: health && (() => askHealth(health, variables)),
-      scraper: this.#scraper,
+      requests: this.#requests,
       revision,
       startMs: plan.startMs,
       setUnready: (failure) => {
@@ -235,7 +240,7 @@ export class FileInstaller implements Installer, Program {
   }
 
   requests(): RequestCounts | undefined {
-    return this.#scraper?.counts
+    return this.#requests.counts
   }
 
   health(): Health {

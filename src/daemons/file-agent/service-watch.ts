@@ -1,12 +1,12 @@
 /** Says which revision the agent's service runs with. New files count only once it is healthy with them. */
 import type { DatedProblem, Health as UnitHealth } from '../../client/replica/index.js'
 import { Health } from '../health.js'
-import type { Scraper } from '../scrape/index.js'
+import type { ProgramRequests } from '../scrape/index.js'
 
 interface Options {
   /** Without a health check, the service has taken its files when the reload has ended. */
   readonly ask: (() => Promise<string | null>) | undefined
-  readonly scraper?: Scraper | undefined
+  readonly requests?: ProgramRequests
   /** The revision of the files that the agent has found at its start, or 0. */
   readonly revision: number
   readonly startMs: number | undefined
@@ -90,8 +90,8 @@ export class ServiceWatch {
   }
 
   async #watch(): Promise<void> {
-    const { ask: check, scraper, warn, setUnready } = this.#options
-    const ask = check && (scraper?.beside(check) ?? check)
+    const { ask: check, requests, warn, setUnready } = this.#options
+    const ask = check && (requests?.beside(check) ?? check)
     const { signal } = (this.#watching = new AbortController())
     const revision = (): number => this.#revision
     this.#isStarting = true

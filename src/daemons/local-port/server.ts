@@ -10,13 +10,16 @@ import { sha256OfText } from '../../core/signing/index.js'
 import { flagsFolder } from '../../domain/flags/index.js'
 import { layoutPathsOver } from '../../domain/formats/settings/tree.js'
 import {
+  addExportRoute,
   addFailures,
   addProbes,
   fastifyWithSchemasOnDemand,
+  leftOut,
   nodeConfigLimits,
   serveConfig,
   type RouteRow,
 } from '../../server/api/http/index.js'
+import type { MetricsFormat } from '../../wire/index.js'
 import { addOfrepRoutes, allFlagsIn, eventsRoute, FlagEvents, type Flags } from '../ofrep/index.js'
 import type { ServeAddress } from '../serve-address.js'
 import { listenAt } from './listen.js'
@@ -24,6 +27,10 @@ import { ServedValues } from './served-values.js'
 
 /** Streams and waiting requests of a local port. Exceeded: `BUSY`. See docs/reference/limits.md#exec. */
 const readersMax = 1024
+/** An OTLP export to a local port, compressed or not. Exceeded: `TOO_LARGE`. */
+const exportBytesMax = 4 * 1024 * 1024
+
+type TakeExport = (body: Uint8Array, format: MetricsFormat) => void
 
 export interface LocalPort {
   readonly url: string
@@ -31,6 +38,8 @@ export interface LocalPort {
   serve(values: Values, opened: OpenedValues): void
   /** `ageMs` says how long ago a node has confirmed the values, if that is known. Answers have it as `Age`. */
   dateBy(ageMs: () => number | undefined): void
+  /** `take` gets the metrics that the program sends by OTLP. Until then they are dropped. */
+  onExport(take: TakeExport): void
   close(): Promise<void>
 }
 
@@ -47,6 +56,7 @@ const routes: readonly RouteRow[] = [
   },
   { path: '/ofrep/v1/evaluate/flags/<key>', what: 'POST: the value of a flag for a user' },
   { path: '/ofrep/v1/evaluate/flags', what: 'POST: the values of all flags for a user' },
+  { path: '/v1/metrics', what: 'POST: OpenTelemetry metrics, from which requests are counted' },
   { path: '/healthz', what: '200 while the process is running' },
   { path: '/readyz', what: '200 once the port has values' },
 ]
@@ -67,7 +77,9 @@ export function createLocalServer({
   token,
   prefixes,
   unexpected,
-}: PortOptions): Pick<LocalPort, 'serve' | 'dateBy'> & { readonly server: FastifyInstance } {
+}: PortOptions): Pick<LocalPort, 'serve' | 'dateBy' | 'onExport'> & {
+  readonly server: FastifyInstance
+} {
   let served: { readonly source: ServedValues; readonly flags: Flags } | undefined
   let ageMs = (): number | undefined => undefined
   const current = (): NonNullable<typeof served> => {
@@ -94,6 +106,9 @@ export function createLocalServer({
     events,
     unexpected,
   })
+  let take: TakeExport = () => undefined
+  const otlp = { config: leftOut('OTLP has its own specification.'), bytesMax: exportBytesMax }
+  addExportRoute(server, otlp, () => ({ take }))
   addProbes(server, { isReady: () => served !== undefined, whyNotReady })
   addFailures(server, routes, unexpected)
 
@@ -105,7 +120,7 @@ export function createLocalServer({
     served = { source, flags: allFlagsIn(new LiveConfig(prefixes, values)) }
     if (changed.some((path) => covers(flagFolders, path))) events.announce('')
   }
-  return { server, serve, dateBy: (given) => (ageMs = given) }
+  return { server, serve, dateBy: (given) => (ageMs = given), onExport: (given) => (take = given) }
 }
 
 /** A file agent also has the values of its files, which may be those of another program. */

@@ -1,4 +1,5 @@
-/** The names under which libraries count the requests that a server has answered. */
+/** The names under which libraries count the requests that a server has answered, and what their labels mean. */
+import { isProbePath } from '../../client/replica/index.js'
 
 export interface Family {
   /** A histogram or summary, without `_count`, or else a counter. It has a series for each status. */
@@ -42,6 +43,22 @@ export function namedFamily(given: string): Family {
 
 export type Labels = ReadonlyMap<string, string>
 
+/** Where we ask the program ourselves. */
+export interface OwnPaths {
+  readonly check: string | undefined
+  readonly scrapes: readonly string[]
+}
+
+export interface Meaning {
+  /** Undefined if the labels do not say how the requests have ended. */
+  readonly isError: boolean | undefined
+  /** Its requests are our health checks, other probes, or none. With `maybe`, the labels do not tell. */
+  readonly probes: 'checks' | 'others' | 'maybe' | 'none'
+}
+
+export const isOfProbes = ({ probes }: Meaning): boolean =>
+  probes === 'checks' || probes === 'others'
+
 // prettier-ignore
 const statusLabels = ['http_response_status_code', 'http_status_code', 'status_code', 'statusCode', 'status', 'code']
 // prettier-ignore
@@ -52,16 +69,31 @@ const clientLabels = ['client', 'client_name', 'clientName', 'target', 'upstream
 /** The codes that OpenTelemetry's conventions take for a fault of the server. */
 const grpcFault = /^(unknown|deadline_?exceeded|unimplemented|internal|unavailable|data_?loss)$/i
 
+const methodLabels = ['method', 'http_method', 'http_request_method']
+
+/** Returns undefined for the requests that the program makes as a client. */
+export function meaningOf(labels: Labels, { check, scrapes }: OwnPaths): Meaning | undefined {
+  if (isOfClient(labels)) return undefined
+  const isError = isErrorBy(labels)
+  const route = routeOf(labels) ?? ''
+  // The name of a view, a pattern such as `/**`, and `/` may each stand for our paths and for others.
+  const isPath = /^\/[^*]/.test(route)
+  if (isPath && route === check) return { isError, probes: 'checks' }
+  if ((isPath && scrapes.includes(route)) || isProbePath(route) || route.startsWith('grpc.health.'))
+    return { isError, probes: 'others' }
+  const isGet = /^(get)?$/i.test(firstOf(labels, methodLabels) ?? '') && !labels.has('grpc_service')
+  return { isError, probes: isGet && !isPath && isError !== true ? 'maybe' : 'none' }
+}
+
 const firstOf = (labels: Labels, names: readonly string[]): string | undefined =>
   names.map((name) => labels.get(name)).find(Boolean)
 
-export const routeOf = (labels: Labels): string | undefined => firstOf(labels, routeLabels)
+const routeOf = (labels: Labels): string | undefined => firstOf(labels, routeLabels)
 
-export const isOfClient = (labels: Labels): boolean =>
+const isOfClient = (labels: Labels): boolean =>
   firstOf(labels, clientLabels) !== undefined || /^https?:/.test(routeOf(labels) ?? '')
 
-/** Undefined if the labels do not say how the requests have ended. */
-export function isErrorBy(labels: Labels): boolean | undefined {
+function isErrorBy(labels: Labels): boolean | undefined {
   const grpcCode = labels.get('grpc_code')
   if (grpcCode !== undefined) return grpcFault.test(grpcCode)
   const status = statusLabels.map((name) => labels.get(name) ?? '').find(isStatus)

@@ -1,5 +1,6 @@
 /** Gets a page of metrics, within limits of size and time. It follows no redirect. */
 import type { IncomingMessage } from 'node:http'
+import { probeAgent } from '../../client/replica/index.js'
 import { pageBytesMax, scrapeMsMax } from './limits.js'
 
 /** Returns undefined unless the answer is a whole page that may be one. */
@@ -11,7 +12,7 @@ export async function fetchPage(url: URL): Promise<string | undefined> {
     signal: AbortSignal.timeout(scrapeMsMax),
     // As for the health check: the program is asked by an address that its certificate rarely names.
     rejectUnauthorized: false,
-    headers: { accept: 'text/plain;version=0.0.4,*/*;q=0.1', 'user-agent': 'countersign' },
+    headers: { accept: 'text/plain;version=0.0.4,*/*;q=0.1', 'user-agent': probeAgent },
   }
   return new Promise<IncomingMessage>((resolve, reject) => {
     // A scrape must not keep the process from ending.

@@ -1,8 +1,10 @@
 /**
- * Counts the requests of a program from its Prometheus metrics, for `exec` and the file agent.
+ * Counts the requests of a program from its own metrics, for `exec` and the file agent.
  *
- *     scraper.ts ─► fetch-page.ts ─► page-reader.ts ─► tally.ts ─► the counts of a report
- *     (when, where)                  (families.ts)
+ *     program-requests.ts ─┬► scraper.ts ─► fetch-page.ts ─► page-reader.ts ─► tally.ts   Prometheus
+ *                          └► pushes.ts                                                   OTLP, from the local port
+ *
+ * Both read names and labels by families.ts, and leave out our own probes by added.ts.
  */
 export { parseMetricsSource, type MetricsSource } from './metrics-source.js'
-export { scraperOf, type Scraper } from './scraper.js'
+export { ProgramRequests } from './program-requests.js'

@@ -1,18 +1,17 @@
 /** Finds the series that count a program's requests on a page in Prometheus' text format. */
 import { parser } from '@prometheus-io/lezer-promql'
-import { isProbePath } from '../../client/replica/index.js'
-import { isErrorBy, isOfClient, routeOf, type Family, type Labels } from './families.js'
+import type { Totals } from './added.js'
+import {
+  isOfProbes,
+  meaningOf,
+  type Family,
+  type Labels,
+  type Meaning,
+  type OwnPaths,
+} from './families.js'
 import { seriesMax } from './limits.js'
 
-export interface Series {
-  readonly count: number
-  /** The time of all its requests together. */
-  readonly sumMs: number | undefined
-  /** Undefined in a timer. */
-  readonly isError: boolean | undefined
-  /** Whether its requests are health checks and scrapes. With `maybe`, its labels do not tell those from others. */
-  readonly probes: 'only' | 'maybe' | 'none'
-}
+export type Series = Totals & Meaning
 
 export interface Page {
   readonly family: string
@@ -23,7 +22,6 @@ export interface Page {
   readonly startedAt: number | undefined
 }
 
-type Meaning = Pick<Series, 'isError' | 'probes'> | 'of a client'
 /** The values of each metric, by the text of their labels. */
 type Samples = ReadonlyMap<string, ReadonlyMap<string, number>>
 
@@ -31,15 +29,14 @@ const startMetric = 'process_start_time_seconds'
 
 export class PageReader {
   readonly #families: readonly Family[]
-  readonly #ownPaths: readonly string[]
+  readonly #ownPaths: OwnPaths
   /** Most of a page is buckets and other metrics, which are never parsed. */
   readonly #wanted: RegExp
-  readonly #meanings = new Map<string, Meaning>()
+  readonly #meanings = new Map<string, Meaning | 'of a client'>()
 
-  /** `ownPaths` are those at which we ask the program ourselves. */
-  constructor(families: readonly Family[], ownPaths: readonly string[]) {
+  constructor(families: readonly Family[], ownPaths: OwnPaths) {
     this.#families = families
-    this.#ownPaths = ownPaths.filter((path) => path !== '/')
+    this.#ownPaths = ownPaths
     const names = [startMetric, ...families.flatMap(({ name, timer }) => [name, timer ?? name])]
     const name = `(?:${names.join('|')})(?:_count|_sum)?`
     this.#wanted = new RegExp(String.raw`\n(${name})(\{.*\})?[ \t]+([^\s}]+)`, 'g')
@@ -53,12 +50,11 @@ export class PageReader {
     const pages = this.#families.map(({ name, timer = '', isInMs = false }) => ({
       family: name,
       series: this.#seriesOf(samples, name, isInMs, ({ isError }) => isError !== undefined),
-      timer: this.#seriesOf(samples, timer, isInMs, ({ probes }) => probes !== 'only'),
+      timer: this.#seriesOf(samples, timer, isInMs, (one) => !isOfProbes(one)),
       startedAt,
     }))
     // A gRPC server may use HTTP only for its health checks.
-    const isInUse = ({ series }: Page): boolean =>
-      [...series.values()].some(({ probes }) => probes !== 'only')
+    const isInUse = ({ series }: Page): boolean => ![...series.values()].every(isOfProbes)
     return pages.find(isInUse) ?? pages.find(({ series }) => series.size > 0)
   }
 
@@ -83,7 +79,8 @@ export class PageReader {
   ): ReadonlyMap<string, Series> {
     const found = new Map<string, Series>()
     for (const [labels, count] of samples.get(`${name}_count`) ?? samples.get(name) ?? []) {
-      const meaning = this.#meanings.get(labels) ?? this.#meaningOf(labelsIn(labels))
+      const meaning =
+        this.#meanings.get(labels) ?? meaningOf(labelsIn(labels), this.#ownPaths) ?? 'of a client'
       this.#meanings.set(labels, meaning)
       if (meaning === 'of a client' || !Number.isSafeInteger(count) || count < 0) continue
       const sum = samples.get(`${name}_sum`)?.get(labels)
@@ -91,19 +88,6 @@ export class PageReader {
       if (isWanted(series)) found.set(labels, series)
     }
     return found
-  }
-
-  #meaningOf(labels: Labels): Meaning {
-    if (isOfClient(labels)) return 'of a client'
-    const isError = isErrorBy(labels)
-    const route = routeOf(labels) ?? ''
-    if (this.#ownPaths.includes(route) || isProbePath(route) || route.startsWith('grpc.health.'))
-      return { isError, probes: 'only' }
-    const method = ['method', 'http_method', 'http_request_method'].map((one) => labels.get(one))
-    const isGet = /^(get)?$/i.test(method.find(Boolean) ?? '') && !labels.has('grpc_service')
-    // The name of a view, a pattern such as `/**`, and `/` may all stand for our paths.
-    const isOtherPath = /^\/[^*]/.test(route)
-    return { isError, probes: isGet && !isOtherPath && isError !== true ? 'maybe' : 'none' }
   }
 }
 

@@ -1,32 +1,19 @@
 /** Decides when and where a program's metrics are read. It acts only after a health check has passed, and has no timer. */
-import { steadyNow } from '../../base/steady-time.js'
-import { RequestCounter } from '../../client/replica/index.js'
-import type { RequestCounts } from '../../core/approval/index.js'
-import type { HealthCheck } from '../health.js'
-import { namedFamily, usualFamilies } from './families.js'
-import { fetchPage } from './fetch-page.js'
-import type { MetricsSource } from './metrics-source.js'
+import type { RequestCounter } from '../../client/replica/index.js'
+import type { Family, OwnPaths } from './families.js'
 import type { Page, PageReader } from './page-reader.js'
 import { firstPages, Tally } from './tally.js'
 
-/** Of most libraries, of Django and of mounted applications, of Spring Boot, and of Quarkus. */
-const usualPaths = ['/metrics', '/metrics/', '/actuator/prometheus', '/q/metrics']
 /** So it scrapes after every second health check. */
 const everyMs = 1_500
 /** A larger page is read less often, because it also costs the program more. */
 const bytesPerMs = 100
+/** But it is read in each interval of the nodes, which take an interval without requests for one without traffic. */
+const sizePauseMsMax = 8_500
 /** The pauses after each vain search in a row. The last one is repeated. */
 const searchPausesMs = [10_000, 60_000, 600_000]
 /** The longest pause while a page is there, or was, and counts no requests. Many count nothing before the first one. */
 const emptyPauseMs = 10_000
-
-type Ask = () => Promise<string | null>
-
-interface Options {
-  readonly health: HealthCheck | undefined
-  readonly metrics?: MetricsSource | undefined
-  readonly warn: (text: string) => void
-}
 
 /** What is known about one run of the program. */
 interface Run {
@@ -38,43 +25,31 @@ interface Run {
   scraping?: Promise<void> | undefined
 }
 
-const real = { fetchPage, steadyMs: steadyNow }
-
-/** Returns undefined if there is nowhere to look. */
-export function scraperOf({ health, metrics = {}, warn }: Options, world = real): Scraper | undefined {
-  if (metrics === 'off' || health === undefined) return undefined
-  const usual = health instanceof URL ? usualPaths.map((path) => new URL(path, health)) : []
-  const urls = metrics.url === undefined ? usual : [metrics.url]
-  if (urls.length === 0) return undefined
-  const ownPaths = [health, ...urls].flatMap((url) => (url instanceof URL ? url.pathname : []))
-  const isAskedFor = (metrics.url ?? metrics.metric) !== undefined
-  return new Scraper({ ...world, urls, ownPaths, metric: metrics.metric, isAskedFor, warn })
-}
-
-interface Parts extends Readonly<typeof real>, Pick<Options, 'warn'> {
+interface Parts {
+  readonly counter: RequestCounter
+  readonly families: readonly Family[]
   readonly urls: readonly URL[]
-  readonly ownPaths: readonly string[]
-  readonly metric: string | undefined
+  readonly ownPaths: OwnPaths
+  /** True if the user has named the address or the metric. */
   readonly isAskedFor: boolean
+  readonly fetchPage: (url: URL) => Promise<string | undefined>
+  readonly steadyMs: () => number
+  readonly warn: (text: string) => void
 }
 
 export class Scraper {
   readonly #parts: Parts
-  readonly #counter = new RequestCounter()
   #reader: PageReader | undefined
   /** Where the program last had metrics. */
   #found: URL | undefined
   #run: Run | undefined
-  readonly #warned = new Set<string>()
 
   constructor(parts: Parts) {
     this.#parts = parts
   }
 
-  /** They go on over all runs of the program. */
-  get counts(): RequestCounts | undefined {
-    const run = this.#run
-    return run?.tally.isCounting === true && run.vain < 2 ? this.#counter.counts : undefined
+  get isCounting(): boolean {
+    return this.#run?.tally.isCounting === true && this.#run.vain < 2
   }
 
   /** Resolves when the current scrape has ended. */
@@ -82,19 +57,22 @@ export class Scraper {
     return this.#run?.scraping
   }
 
-  /** Call it at each start or reload of the program. Returns the health check that also scrapes, and never waits for that. */
-  beside(ask: Ask): Ask {
-    const tally = new Tally(this.#counter)
-    const probes = { scrapes: 0, checks: 0 }
-    const run: Run = (this.#run = { tally, probes, dueMs: -Infinity, vain: 0 })
-    return async () => {
-      const failure = await ask()
-      probes.checks += 1
-      // Its status would pass for an error of a request.
-      if (failure !== null) tally.skip()
-      else if (this.#parts.steadyMs() >= run.dueMs) run.scraping ??= this.#scrape(run)
-      return failure
-    }
+  beginRun(): void {
+    const tally = new Tally(this.#parts.counter)
+    this.#run = { tally, probes: { scrapes: 0, checks: 0 }, dueMs: -Infinity, vain: 0 }
+  }
+
+  /** Call it after each health check that has passed. It scrapes if that is due. */
+  noteCheck(): void {
+    const run = this.#run
+    if (run === undefined) return
+    run.probes.checks += 1
+    if (this.#parts.steadyMs() >= run.dueMs) run.scraping ??= this.#scrape(run)
+  }
+
+  /** Leaves out the requests up to the next scrape. */
+  skip(): void {
+    this.#run?.tally.skip()
   }
 
   async #scrape(run: Run): Promise<void> {
@@ -104,12 +82,14 @@ export class Scraper {
       if (tally.isCounting || tally.misfits > 0 || pages === firstPages) break
     run.scraping = undefined
     if (tally.misfits > 1) {
-      this.#warn(
+      this.#parts.warn(
         "Requests are not counted, because the counts in the program's metrics rise and fall. Let its workers share their metrics",
       )
     }
     if (run.vain > 2 && this.#parts.isAskedFor)
-      this.#warn('Requests are not counted, because the given metrics do not answer or have none')
+      this.#parts.warn(
+        'Requests are not counted, because the given metrics do not answer or have none',
+      )
   }
 
   /** Returns false if it has found no requests. */
@@ -122,7 +102,8 @@ export class Scraper {
     if (page === undefined) tally.skip()
     else tally.take(page, since)
     run.vain = page === undefined ? run.vain + 1 : 0
-    run.dueMs = this.#parts.steadyMs() + Math.max(this.#pauseMs(run), bytes / bytesPerMs)
+    const sizePauseMs = Math.min(bytes / bytesPerMs, sizePauseMsMax)
+    run.dueMs = this.#parts.steadyMs() + Math.max(this.#pauseMs(run), sizePauseMs)
     return page !== undefined
   }
 
@@ -146,13 +127,8 @@ export class Scraper {
 
   /** A program without metrics does not pay for the parser. */
   async #newReader(): Promise<PageReader> {
-    const { metric, ownPaths } = this.#parts
+    const { families, ownPaths } = this.#parts
     const { PageReader } = await import('./page-reader.js')
-    return new PageReader(metric === undefined ? usualFamilies : [namedFamily(metric)], ownPaths)
-  }
-
-  #warn(text: string): void {
-    if (!this.#warned.has(text)) this.#parts.warn(`${text}. See docs/reference/requests.md`)
-    this.#warned.add(text)
+    return new PageReader(families, ownPaths)
   }
 }

@@ -1,22 +1,26 @@
 /** Turns the pages of one run of a program into its new requests. It counts nothing while it cannot tell. */
 import type { RequestCounter } from '../../client/replica/index.js'
-import type { Page, Series } from './page-reader.js'
+import {
+  addedBetween,
+  countOf,
+  hasCheckRoute,
+  mixedIn,
+  withoutProbes,
+  type Added,
+} from './added.js'
+import type { Page } from './page-reader.js'
 
 /** Pages in a row that must fit together. Workers that share a port, and each count for themselves, fail that. */
 export const firstPages = 5
 /** Each page that does not fit multiplies their number by this. */
 const distrust = 6
-/** A program does not count a kind of our probes if they were missing this often. */
+/** A program does not count a kind of our probes if they were missing this often in a row. */
 const missesMax = 3
 
 /** The requests that we have made ourselves since the page before. */
 export interface Probes {
   readonly scrapes: number
   readonly checks: number
-}
-
-interface Added extends Omit<Series, 'sumMs'> {
-  readonly meanMs: number | undefined
 }
 
 export class Tally {
@@ -60,19 +64,18 @@ export class Tally {
   }
 
   #withoutProbes(added: readonly Added[], probes: Probes): readonly Added[] {
-    const mixed = countOf(added.filter((one) => one.probes === 'maybe'))
+    const mixed = mixedIn(added)
+    const kinds: readonly (keyof Probes)[] = hasCheckRoute(added)
+      ? ['scrapes']
+      : ['scrapes', 'checks']
     let own = 0
-    for (const kind of ['scrapes', 'checks'] as const) {
-      if (this.#misses[kind] >= missesMax) continue
-      if (own + probes[kind] <= mixed) own += probes[kind]
-      else this.#misses[kind] += 1
+    for (const kind of kinds) {
+      if (this.#misses[kind] >= missesMax || probes[kind] === 0) continue
+      const isThere = own + probes[kind] <= mixed
+      if (isThere) own += probes[kind]
+      this.#misses[kind] = isThere ? 0 : this.#misses[kind] + 1
     }
-    return added.flatMap((one) => {
-      if (one.probes !== 'maybe') return one.probes === 'only' ? [] : one
-      const taken = Math.min(own, one.count)
-      own -= taken
-      return { ...one, count: one.count - taken }
-    })
+    return withoutProbes(added, own)
   }
 }
 
@@ -84,18 +87,8 @@ function follows(page: Page, last: Page): boolean {
   return [...last.series].every(([key, { count }]) => count <= (page.series.get(key)?.count ?? 0))
 }
 
-/** A series appears with its first request, so a new one has begun at 0. */
-function addedIn(now: Page['series'], before: Page['series']): readonly Added[] {
-  return [...now].flatMap(([key, { count, sumMs, isError, probes }]) => {
-    const { count: countBefore = 0, sumMs: sumBefore = 0 } = before.get(key) ?? {}
-    if (count <= countBefore) return []
-    const meanMs = ((sumMs ?? NaN) - sumBefore) / (count - countBefore)
-    return { count: count - countBefore, isError, probes, meanMs: meanMs >= 0 ? meanMs : undefined }
-  })
-}
-
-const countOf = (added: readonly Added[]): number =>
-  added.reduce((sum, { count }) => sum + count, 0)
+const addedIn = (now: Page['series'], before: Page['series']): readonly Added[] =>
+  [...now].flatMap(([key, series]) => addedBetween(before.get(key), series, series) ?? [])
 
 function meanOf(added: readonly Added[]): number | undefined {
   const sumMs = added.reduce((sum, { count, meanMs = NaN }) => sum + count * meanMs, 0)

@@ -38,6 +38,7 @@ export async function openPort(
     })
   return {
     url: port.url,
+    onExport: (take: Parameters<typeof port.onExport>[0]) => port.onExport(take),
     get,
     post: (path: string, body: Json, headers: object = {}) =>
       get(path, headers, {

@@ -1,6 +1,6 @@
 /** A scraper beside a made-up program, on a clock that moves one second with each health check. */
 import t from 'tap'
-import { parseMetricsSource, scraperOf } from '../../../src/daemons/scrape/index.js'
+import { parseMetricsSource, ProgramRequests } from '../../../src/daemons/scrape/index.js'
 
 const health = new URL('http://127.0.0.1:8080/alive')
 
@@ -23,7 +23,7 @@ function beside(serve: (path: string) => string | undefined, option?: string) {
   let nowMs = 0
   const asked: string[] = []
   const warnings: string[] = []
-  const scraper = scraperOf(
+  const scraper = new ProgramRequests(
     {
       health,
       metrics: option === undefined ? undefined : parseMetricsSource('--metrics', option, health),
@@ -37,7 +37,6 @@ function beside(serve: (path: string) => string | undefined, option?: string) {
       },
     },
   )
-  if (scraper === undefined) throw new Error('no scraper')
   let failure: string | null = null
   const check = () => {
     serve(health.pathname)
@@ -49,7 +48,7 @@ function beside(serve: (path: string) => string | undefined, option?: string) {
     for (let second = 0; second < seconds; second++) {
       nowMs += 1000
       await ask()
-      await scraper?.scraped
+      await scraper.scraped
     }
   }
   const restart = () => void (ask = scraper.beside(check))
@@ -95,6 +94,24 @@ for (const counted of [['/alive', '/metrics'], ['/alive'], ['/metrics'], []]) {
     t.match(scraper.counts, { total: 11, errors: 1 })
   })
 }
+
+await t.test('health checks with a route of their own are not subtracted again', async (t) => {
+  const { answer, page } = worker()
+  const { scraper, pass } = beside((path) => {
+    if (path === '/alive') answer(1, 'status="200",uri="/alive"')
+    return page()
+  })
+  await pass(1)
+  answer(10, 'status="200",uri="/"')
+  await pass(2)
+  t.match(scraper.counts, { total: 10 })
+})
+
+await t.test('with off, it asks for nothing', async (t) => {
+  const { pass, asked } = beside(() => undefined, 'off')
+  await pass(20)
+  t.same(asked, [])
+})
 
 await t.test('a failed health check is no failed request', async (t) => {
   const { answer, page } = worker()
@@ -164,13 +181,13 @@ await t.test('a program without metrics is asked rarely, and nothing is said', a
   t.same(warnings, [])
 })
 
-await t.test('a page of 1 MB is read every ten seconds', async (t) => {
+await t.test('a large page is read less often, but in each interval of the nodes', async (t) => {
   const { answer, page } = worker()
   answer(1, cart)
-  const { pass, asked } = beside(() => page().padEnd(1e6, '\n'))
+  const { pass, asked } = beside(() => page().padEnd(4e6, '\n'))
   await pass(1)
   asked.length = 0
-  await pass(30)
+  await pass(27)
   t.equal(asked.length, 3)
 })
 
@@ -206,6 +223,4 @@ await t.test('the option refuses what cannot work', async (t) => {
     t.throws(() => parse(text, health), /--metrics is no HTTP URL or name of a metric/)
   t.throws(() => parse('http://127.0.0.1/metrics', undefined), /needs a health check/)
   t.throws(() => parse('shop_requests_total', command), /needs a URL/)
-  t.equal(scraperOf({ health, metrics: parse('off', health), warn: () => t.fail() }), undefined)
-  t.equal(scraperOf({ health: command, warn: () => t.fail() }), undefined)
 })

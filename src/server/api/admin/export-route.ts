@@ -1,63 +1,21 @@
-/** `POST /v1/metrics` receives OpenTelemetry metrics (OTLP over HTTP). The token is checked before the body is read. */
-import { promisify } from 'node:util'
-import { gunzip } from 'node:zlib'
-import type { FastifyInstance, FastifyRequest } from 'fastify'
-import { CountersignError, systemCodeOf } from '../../../base/errors.js'
-import type { Exporter, SignalsPort } from '../../node/ports/index.js'
+/** A node takes OpenTelemetry metrics from those who have the token of a source. */
+import type { FastifyInstance } from 'fastify'
+import { CountersignError } from '../../../base/errors.js'
+import type { SignalsPort } from '../../node/ports/index.js'
+import { addExportRoute } from '../http/index.js'
 import { exportBytesMax } from './limits.js'
 import { operations } from './operations.js'
 
-const mediaTypes = ['application/json', 'application/x-protobuf']
-
-export function addExportRoute(server: FastifyInstance, signals: SignalsPort): void {
-  void server.register((scope, _options, done) => {
-    scope.removeAllContentTypeParsers()
-    scope.addContentTypeParser(mediaTypes, { parseAs: 'buffer' }, (_request, body, read) => {
-      read(null, body)
-    })
-    const exporters = new WeakMap<FastifyRequest, Exporter>()
-    scope.post<{ Body: Buffer }>(
-      '/v1/metrics',
-      {
-        bodyLimit: exportBytesMax,
-        config: operations.exportMetrics,
-        onRequest: (request, _reply, next) => {
-          const [, token = ''] = /^bearer (\S+)$/i.exec(request.headers.authorization ?? '') ?? []
-          const exporter = signals.exporter(token)
-          if (exporter === null) {
-            const message = 'The token does not match any metric source of this node.'
-            throw new CountersignError('TOKEN_UNKNOWN', message)
-          }
-          exporters.set(request, exporter)
-          next()
-        },
-      },
-      async (request, reply) => {
-        const type = (request.headers['content-type'] ?? '').split(';')[0]?.trim().toLowerCase()
-        const format = type === 'application/json' ? 'json' : 'protobuf'
-        exporters.get(request)?.take(await unpacked(request), format)
-        // In OTLP, an empty response of the request's content type means that all data was accepted.
-        return reply
-          .type(format === 'json' ? 'application/json' : 'application/x-protobuf')
-          .send(format === 'json' ? '{}' : Buffer.alloc(0))
-      },
-    )
-    done()
-  })
-}
-
-async function unpacked(request: FastifyRequest<{ Body: Buffer }>): Promise<Buffer> {
-  const encoding = request.headers['content-encoding'] ?? 'identity'
-  if (encoding === 'identity') return request.body
-  if (encoding !== 'gzip') {
-    throw new CountersignError('MALFORMED_REQUEST', `The encoding ${encoding} is not supported.`)
-  }
-  try {
-    return await promisify(gunzip)(request.body, { maxOutputLength: exportBytesMax })
-  } catch (cause) {
-    const isLarge = systemCodeOf(cause) === 'ERR_BUFFER_TOO_LARGE'
-    throw isLarge
-      ? new CountersignError('TOO_LARGE', 'The export is too large after decompression.')
-      : new CountersignError('MALFORMED_REQUEST', 'The export is not gzip.', { cause })
-  }
+export function addSourceRoute(server: FastifyInstance, signals: SignalsPort): void {
+  addExportRoute(
+    server,
+    { config: operations.exportMetrics, bytesMax: exportBytesMax },
+    ({ headers }) => {
+      const [, token = ''] = /^bearer (\S+)$/i.exec(headers.authorization ?? '') ?? []
+      const exporter = signals.exporter(token)
+      if (exporter !== null) return exporter
+      const message = 'The token does not match any metric source of this node.'
+      throw new CountersignError('TOKEN_UNKNOWN', message)
+    },
+  )
 }

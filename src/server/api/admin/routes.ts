@@ -25,7 +25,7 @@ import { incidentsPage, readInSlices, type ViewClock } from '../reading/index.js
 import type { Fleet } from '../reports/index.js'
 import { changeFilters, statesIn } from './change-filters.js'
 import { changesView, type ChangesView } from './changes-view.js'
-import { addExportRoute } from './export-route.js'
+import { addSourceRoute } from './export-route.js'
 import { addFindRoutes, findRoutes } from './find-routes.js'
 import { incidentAnswer, signalsAround } from './incident-view.js'
 import { joinRoutes } from './join-routes.js'
@@ -308,7 +308,7 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
     },
   )
   addAuditLogRoutes(server, parts)
-  if (signals !== undefined) addExportRoute(server, signals)
+  if (signals !== undefined) addSourceRoute(server, signals)
   server.get('/events', { exposeHeadRoute: false, config: pageOnly }, (request, reply) => {
     // Check before hijacking the reply, so that fastify sends the refusal as an ordinary error.
     const stream = live.streamFor(request)

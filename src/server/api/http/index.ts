@@ -14,6 +14,7 @@ export {
   type Operation,
   type Security,
 } from './described.js'
+export { addExportRoute } from './export-route.js'
 export {
   anyJson,
   anyObject,

@@ -149,6 +149,8 @@ export class Signals implements SignalsPort {
         )
         const wanted = new Set(feeds.map(({ reader }) => reader.metric))
         for (const point of decodeMetrics(body, format, (metric) => wanted.has(metric))) {
+          // Whoever watches a histogram means its values, and not their number.
+          if (point.sum !== undefined) continue
           for (const { signal, feed, reader } of feeds) {
             const read = reader.read(point)
             if (read === 'other') this.#reportProblem(signal, feed, severalSeries)
