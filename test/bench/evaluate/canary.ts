@@ -10,7 +10,7 @@ import { medianOf } from '../../../src/domain/incidents/index.js'
 import type { Section, Table } from './section.js'
 
 /** These seeds were not used while the method was developed. */
-const seeds = Array.from({ length: 200 }, (_, at) => 7000 + at)
+const seeds = Array.from({ length: 200 }, (_, at) => 52_000 + at)
 const fleet = { units: 20, having: 2 }
 /** Twenty minutes of five-second intervals. Each interval is evaluated. */
 const stageRounds = 240

@@ -11,11 +11,14 @@ const services = [
   { replicas: 10, perSecond: 20, query: queries['[1m] every 15 s'] },
 ]
 
+/** The medians of docs/internals/accuracy.md, for the first service. */
+const seconds = { errors: 70, latency: 50 }
+
 for (const metric of ['errors', 'latency'] as const) {
   await t.test(`${metric}: 95 % of harmful changes are found in their stage`, async (t) => {
     const found = services.map((one) => secondsUntilWorse({ ...one, metric }, harmful, seeds))
     for (const { length } of found) t.ok(length >= 0.95 * seeds.length, `${length} are found`)
-    t.ok(medianOf(found[0] ?? []) <= 60, 'with the query of the guide, half within a minute')
+    t.ok(medianOf(found[0] ?? []) <= seconds[metric], 'half as soon as the manual says')
   })
 }
 
