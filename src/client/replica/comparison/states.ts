@@ -59,6 +59,8 @@ export interface State {
   readonly standIn: Attempt | undefined
   /** True from when an attempt stops a running program until that is healthy with the approved values. */
   readonly owesStart: boolean
+  /** The orders about requests that it has followed. It follows none twice, so no node can keep restarting it while it serves. */
+  readonly followed: readonly Order[]
 }
 
 export const initialState: State = {
@@ -66,6 +68,7 @@ export const initialState: State = {
   reported: undefined,
   standIn: undefined,
   owesStart: false,
+  followed: [],
 }
 
 /** What the replica's own counts surely show, compared with its past before a change. */

@@ -25,7 +25,7 @@ const lingerMs = 2500
 const readyMs = 2000
 
 type Observed = Extract<Event, { kind: 'observed' }>
-type Trying = Extract<Phase, { kind: 'trying' }>
+type In<Kind extends Phase['kind']> = Extract<Phase, { kind: Kind }>
 
 export function step(state: State, event: Event): Next {
   const { nowMs } = event
@@ -93,7 +93,7 @@ const settle = (state: State, symptom: Symptom | undefined, sinceMs: number): Ne
 
 const healthByRequests = { raised: 'failing', usual: 'healthy', unclear: 'starting' } as const
 
-function judge(state: State, { attempt, sinceMs }: Trying, event: Observed): Next {
+function judge(state: State, { attempt, sinceMs }: In<'trying'>, event: Observed): Next {
   const said = state.reported?.health
   if (event.health === 'failing') {
     // A program that takes values in place gets some time to recover.
@@ -137,38 +137,76 @@ function onDue(state: State, nowMs: number): Next {
 /** While no node answers, all stays as it is. */
 function onAnswer(state: State, turn: Turn | undefined, nowMs: number): Next {
   const { phase } = state
-  if (phase.kind === 'unwell' || phase.kind === 'crashed') {
-    if (turn === undefined) return goOnOffering(state, phase, turn, nowMs)
-    // If the question is refused, no order will come, and the nodes must not wait for an attempt.
-    const offered = say(state, turn.state === 'free' ? undefined : { kind: 'offer' })
-    const order = orderIn(turn, phase.kind === 'unwell' ? phase.symptom : 'failure')
-    if (order === undefined) return goOnOffering(offered, phase, turn, nowMs)
-    const verifying = { kind: 'verifying', from: phase, order } as const
-    return stay({ ...offered, phase: verifying }, { kind: 'verify', order })
+  switch (phase.kind) {
+    case 'unwell':
+    case 'crashed':
+      return takeOrder(state, phase, turn, nowMs)
+    case 'ready':
+      return beginIfRepeated(state, phase, turn, nowMs)
+    case 'switching':
+    case 'trying':
+      return goOnIfNeeded(state, phase, turn, nowMs)
+    case 'well':
+    case 'verifying':
+    case 'leaving':
+    case 'returning':
+    case 'lingering':
+    case 'gone':
+      return stay(state)
   }
-  if (phase.kind === 'ready') {
-    const { attempt, from } = phase
-    const order = turn && orderIn(turn, attempt.symptom)
-    if (order?.kind !== attempt.kind || order.changeId !== attempt.changeId)
-      return goOnOffering(say(state, { kind: 'offer' }), from, turn, nowMs)
-    if (nowMs >= attempt.untilMs) return decline(state, from, attempt, 'declined', nowMs)
-    const owesStart = state.owesStart || from.kind === 'unwell'
-    const { state: begun, actions } = switchTo({ ...state, standIn: attempt, owesStart }, attempt)
-    if (attempt.kind === 'earlier') return stay(begun, ...actions)
-    return stay(begun, { kind: 'expectRestart', paths: attempt.paths }, ...actions)
-  }
-  if (phase.kind !== 'switching' && phase.kind !== 'trying') return stay(state)
-  const { attempt } = phase
-  const isEarlier = attempt.kind === 'earlier'
-  const isInVain = isEarlier && state.reported?.health === 'failing' && turn?.state !== 'wait'
-  if (isInVain || turn?.state === 'stopped' || turn?.state === 'free')
-    return finish(state, phase, nowMs)
+}
+
+function takeOrder(state: State, from: Offering, turn: Turn | undefined, nowMs: number): Next {
+  if (turn === undefined) return goOnOffering(state, from, turn, nowMs)
+  // If the question is refused, no order will come, and the nodes must not wait for an attempt.
+  const offered = say(state, turn.state === 'free' ? undefined : { kind: 'offer' })
+  const order = orderIn(turn, from.kind === 'unwell' ? from.symptom : 'failure')
+  if (order === undefined) return goOnOffering(offered, from, turn, nowMs)
+  if (state.followed.some((one) => isSameOrder(one, order)))
+    return decline(state, from, order, 'declined', nowMs)
+  return stay({ ...offered, phase: { kind: 'verifying', from, order } }, { kind: 'verify', order })
+}
+
+function beginIfRepeated(
+  state: State,
+  { attempt, from }: In<'ready'>,
+  turn: Turn | undefined,
+  nowMs: number,
+): Next {
   const order = turn && orderIn(turn, attempt.symptom)
-  const isSecondToo = isEarlier && order?.kind === 'approved' && order.changeId === attempt.changeId
-  if (isSecondToo && attempt.symptom === 'failure')
-    return switchTo(state, { ...attempt, kind: 'approved' })
+  if (order === undefined || !isSameOrder(order, attempt))
+    return goOnOffering(say(state, { kind: 'offer' }), from, turn, nowMs)
+  if (nowMs >= attempt.untilMs) return decline(state, from, attempt, 'declined', nowMs)
+  const owesStart = state.owesStart || from.kind === 'unwell'
+  const followed = order.symptom === 'requests' ? [...state.followed, order] : state.followed
+  const begun = switchTo({ ...state, standIn: attempt, owesStart, followed }, attempt)
+  if (attempt.kind === 'earlier') return begun
+  return stay(begun.state, { kind: 'expectRestart', paths: attempt.paths }, ...begun.actions)
+}
+
+function goOnIfNeeded(
+  state: State,
+  phase: In<'switching' | 'trying'>,
+  turn: Turn | undefined,
+  nowMs: number,
+): Next {
+  const { attempt } = phase
+  const isOver = turn?.state === 'stopped' || turn?.state === 'free'
+  if (isOver || (isInVain(state, attempt) && turn?.state !== 'wait'))
+    return finish(state, phase, nowMs)
+  // If no other replica fails, the one with the earlier values makes the second attempt too.
+  const second: Attempt = { ...attempt, kind: 'approved' }
+  const order = turn && orderIn(turn, 'failure')
+  if (attempt.kind === 'earlier' && order !== undefined && isSameOrder(order, second))
+    return switchTo(state, second)
   return stay(state, pauseAfter(turn))
 }
+
+const isInVain = ({ reported }: State, { kind }: Attempt): boolean =>
+  kind === 'earlier' && reported?.health === 'failing'
+
+const isSameOrder = (a: Order, b: Order): boolean =>
+  a.kind === b.kind && a.changeId === b.changeId && a.symptom === b.symptom
 
 function orderIn({ compared, triesEarlier }: Turn, symptom: Symptom): Order | undefined {
   if (compared === undefined) return undefined
@@ -281,10 +319,9 @@ function fail(state: State, attempt: Attempt): Next {
   return attempt.kind === 'earlier' ? leave(failed) : stay(failed)
 }
 
-function finish(state: State, phase: Extract<Phase, { attempt: Attempt }>, nowMs: number): Next {
+function finish(state: State, phase: In<'switching' | 'trying'>, nowMs: number): Next {
   const { kind, symptom } = phase.attempt
-  const isInVain = kind === 'earlier' && state.reported?.health === 'failing'
-  const over = isInVain
+  const over = isInVain(state, phase.attempt)
     ? state
     : say(state, symptom === 'failure' ? undefined : { kind: 'returning' })
   if (kind === 'earlier' || phase.kind === 'switching') return leave(over)

@@ -14,6 +14,8 @@ export interface Habits extends Pick<Behaviour, 'symptom' | 'failsAfterMs' | 'st
   readonly isOlder?: boolean
   /** The receipts of this many replicas, from the first on, allow no attempt. */
   readonly declining?: number
+  /** How long a node takes to answer a question about the past. */
+  readonly lookUpMs?: number
 }
 
 export interface Identity {
@@ -102,7 +104,7 @@ export class SimFleet {
 
   #start(replica: Replica): void {
     const { service, person, prefix, isBad } = this.#identity
-    const { names, takesTurns, restartMs, isOlder = false, declining = 0 } = this.#habits
+    const { names, takesTurns, restartMs, isOlder = false, declining = 0, lookUpMs } = this.#habits
     const link = this.#link
     const around: Surroundings = {
       run: `run-${++this.#runs}`,
@@ -116,6 +118,9 @@ export class SimFleet {
       rollbackUntil: isOlder
         ? undefined
         : (changeId) => (replica.number < declining ? 0 : link.rollbackUntil(changeId)),
+      ...(lookUpMs !== undefined && {
+        lookUp: () => new Promise<void>((resolve) => link.clock.after(lookUpMs, resolve)),
+      }),
       send(report) {
         link.send(person, report)
       },

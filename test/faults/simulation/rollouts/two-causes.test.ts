@@ -97,6 +97,22 @@ for (const habits of fleets) {
   )
 }
 
+// The order goes to the first offer by name. So it moves on while a replica that has offered sooner verifies it.
+for (const laterMs of [1000, 2000, 3000]) {
+  await t.test(
+    `only one tries the earlier values if another offers ${laterMs} ms later`,
+    async (t) => {
+      const shop = await open({ size: 2, lookUpMs: 500 })
+      const id = await ranWell(shop)
+      const [later, sooner] = shop.replicas
+      sooner!.isBroken = true
+      await shop.pass(laterMs)
+      later!.isBroken = true
+      t.equal(await mostWithout(shop, id, 45_000), 1)
+    },
+  )
+}
+
 await t.test('a change is kept if a restart helps as much as the earlier values', async (t) => {
   const shop = await open()
   const id = await ranWell(shop)
