@@ -17,7 +17,7 @@ import {
   recordRejection,
   recordRejectionElsewhere,
 } from './decision/refusals.js'
-import type { Apply, Choice, Decision, Situation, UnitRecord } from './decision/types.js'
+import type { Apply, Choice, Decision, Health, Situation, UnitRecord } from './decision/types.js'
 import { isReadBy, isUnset } from './decision/values.js'
 import { deliveredIn, earlyIn, type FirstValues } from './first-values.js'
 import { Inquiry } from './inquiry.js'
@@ -332,17 +332,24 @@ export class Unit {
     return this.#options.reporter?.clusterMs ?? this.#clock.wallMs?.() ?? this.#clock.now()
   }
 
+  /**
+   * While a comparison switches the values, the health from before it counts. Otherwise a program that it has stopped would
+   * be started with the approved values. A replica that only compares its requests still waits for its turn.
+   */
+  #healthOf(program: Program): Health {
+    if (!this.isComparing) return program.health()
+    return this.#attempts?.state.standIn?.symptom === 'requests' ? 'healthy' : 'failing'
+  }
+
   #situation(program: Program): Situation {
     const { prefix, within, askTurn, contact, ledger, mayStop = false } = this.#options
     const { delayMs = 0, spreadMs = 0 } = program.delays?.() ?? {}
     const nowMs = this.#clock.now()
     this.#keep(advanceProbation(this.#record, nowMs))
-    // A replica that only compares its requests still serves, and waits for its turn like any other.
-    const isDown = this.isComparing && this.#attempts?.state.standIn?.symptom !== 'requests'
     return {
       snapshot: this.#snapshot?.values,
       record: this.#record,
-      health: isDown ? 'failing' : program.health(),
+      health: this.#healthOf(program),
       turn: this.#turns.state,
       nowMs,
       dateMs: this.#dateMs(),

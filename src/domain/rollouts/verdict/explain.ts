@@ -53,6 +53,10 @@ const requestFindings: Readonly<Partial<Record<VerdictKind, string>>> = {
   untested: 'No replica is left without it, so the cause is unknown.',
   comparing:
     'One replica is trying the earlier values. The change is rolled back only if that helps, and a restart does not.',
+  cleared:
+    'One replica tried the earlier values, and that did not help. So the change is not rolled back. Look at the services that they call, and whether the change overloads one.',
+  restarted:
+    'One replica tried the earlier values, but a restart with this change helped as well. So it is not rolled back. Restart the other replicas.',
 }
 
 const obstacles: Readonly<Record<Extract<RollbackObstacle, string>, string>> = {

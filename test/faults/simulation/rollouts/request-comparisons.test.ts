@@ -162,9 +162,11 @@ await t.test('earlier values that crash the program cost one replica a restart',
   t.match(shop.seen, { starts: 2, mostStarting: 1 })
 })
 
+const sealed = { ciphertext: 'AAAA', keyReference: 'vault' }
+const secret = { action: 'put', path: '/prod/shop/pool', sealed } as const
 for (const [name, size, fields, verdict] of [
   ['the only replica of a service', 1, {}, 'untested'],
-  ['a replica with an emergency', 2, { kind: 'emergency' }, 'protected'],
+  ['a replica with a new secret', 2, { set: {}, ops: [secret] }, 'protected'],
 ] as const) {
   await t.test(`${name} is not restarted, and people are told`, async (t) => {
     const shop = await open({ size })

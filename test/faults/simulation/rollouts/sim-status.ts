@@ -4,6 +4,7 @@ import { readTrouble } from '../../../../src/client/changes/index.js'
 import type { ServiceDetail } from '../../../../src/domain/queries/index.js'
 import { plainText, type TroubleStep } from '../../../../src/domain/wording/review/index.js'
 import { adoptionsOf } from '../../../../src/server/api/reports/adoptions.js'
+import { RequestAlarms } from '../../../../src/server/api/reports/request-alarms.js'
 import { troubleSourceOf } from '../../../support/trouble-source.js'
 import type { SimCluster } from './sim-cluster.js'
 
@@ -16,7 +17,11 @@ export interface Status {
 export async function readStatus({ harness, fleet, clock }: SimCluster): Promise<Status> {
   const { reads } = harness.machine
   const nowMs = clock.wallMs()
-  const input = { units: atOnce(fleet.units()), isComplete: true, standing: [], nowMs }
+  const alarms = new RequestAlarms()
+  atOnce(alarms.update(fleet.findings?.()?.requestAlarms() ?? new Map(), reads, nowMs))
+  const requestHarmOf = alarms.harmOf.bind(alarms)
+  const units = atOnce(fleet.units())
+  const input = { units, isComplete: true, standing: [], nowMs, requestHarmOf }
   const source = troubleSourceOf(harness, {
     service: async (name) =>
       atOnce(reads.serviceDetail(input, { name, unit: '' })) as ServiceDetail,
