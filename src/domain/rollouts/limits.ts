@@ -4,6 +4,8 @@
 export const unitsPerSignerMax = 50_000
 /** Replicas of all signers. Exceeded: `TOO_MANY_UNITS`. */
 export const unitsMax = 200_000
+/** Services of one signer whose requests the nodes follow. Exceeded: the requests of further ones are ignored. */
+export const countingServicesPerSignerMax = 1000
 /** Units for which every signer has room, even if others have used up the total. Exceeded: the total applies. Unlisted. */
 export const unitsReserved = 100
 /** Runs and relays through which one signer reports the same unit at once. Exceeded: further ones are ignored. Unlisted. */

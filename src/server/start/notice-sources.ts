@@ -32,8 +32,10 @@ export async function publicAdoption(
   units: Fleet,
   changeId: string,
 ): Promise<Adoption | undefined> {
-  const query = { changeIds: [changeId], paths: [], seesAllOf: () => false }
-  const isOpen = reads.filterFor(everyMember).seesChange(changeId)
+  const filter = reads.filterFor(everyMember)
+  const isOpen = filter.seesChange(changeId)
+  const sight = { seesAllOf: () => false, seesCountsOf: filter.seesAllOf }
+  const query = { changeIds: [changeId], paths: [], ...sight }
   const [adoption] = await timeSlices.run(
     adoptionsOf(() => (isOpen ? publicReads(reads) : reads), units, query),
   )

@@ -1,9 +1,10 @@
 /** Follows the requests of one service through one change. */
-import type { Ms } from '../../../core/approval/index.js'
-import { HarmTests, type Sample } from './harm-tests.js'
+import type { Id, Ms } from '../../../core/approval/index.js'
+import { maxOf, pushAll } from '../../../base/lists.js'
+import { HarmTests, type Harm, type Sample } from './harm-tests.js'
 import { intervalMs, type ReplicaTraffic } from './replica-traffic.js'
-import { addTraffic, noTraffic, summarise, sumTraffic, type Traffic } from './traffic.js'
-import type { ServiceRequests } from './types.js'
+import { meanDoublings, noTraffic, summarise, sumTraffic, type Traffic } from './traffic.js'
+import type { RequestFinding, ServiceRequests } from './types.js'
 
 /** A shorter past says too little. */
 export const usualRequestsMin = 30
@@ -12,7 +13,8 @@ export const requestsPerIntervalMin = 20
 const intervalsKept = 90
 
 export interface Groups {
-  readonly with: readonly ReplicaTraffic[]
+  /** By the key that signs their reports. */
+  readonly with: ReadonlyMap<Id, readonly ReplicaTraffic[]>
   readonly without: readonly ReplicaTraffic[]
 }
 
@@ -22,14 +24,25 @@ interface Interval {
   readonly without: Traffic
 }
 
+/** A new replica may be in the slowest place, so it borrows the durations of the slowest, and the errors of all. */
+function pastOfNewReplica(replicas: readonly ReplicaTraffic[]): Traffic {
+  const pasts = replicas.map(({ past }) => past)
+  const all = sumTraffic(pasts)
+  const means = [all, ...pasts.filter(({ timed }) => timed >= usualRequestsMin)].map(meanDoublings)
+  return { ...all, doublings: all.timed * maxOf(means) }
+}
+
 export class ChangeRequests {
   readonly #service: string
   /** The past of each replica when it took the change. */
   readonly #pasts = new WeakMap<ReplicaTraffic, Traffic>()
-  /** It stands in for that of a new replica. */
-  readonly #servicePast: Traffic
+  readonly #pastOfNew: Traffic
+  /** That of the other replicas, when the first took the change. */
+  #pastOfOthers: Traffic | undefined
   readonly #intervals: Interval[] = []
   #tests = new HarmTests()
+  /** One relay could hide any harm in the sum by invented requests, so the replicas of each signer are tested too. */
+  #testsBySigner = new Map<Id, HarmTests>()
   #replicas = { replicasWith: 0, replicasWithout: 0 }
   #before = noTraffic
   #isCompared = false
@@ -37,41 +50,65 @@ export class ChangeRequests {
 
   constructor(service: string, replicas: readonly ReplicaTraffic[]) {
     this.#service = service
-    this.#servicePast = sumTraffic(replicas.map(({ past }) => past))
+    this.#pastOfNew = pastOfNewReplica(replicas)
   }
 
   /** `applied` is the percentage of the replicas that the rule wants healthy. */
   next(groups: Groups, applied: number, at: Ms): void {
-    for (const replica of groups.with)
+    const changed = [...groups.with.values()].flat()
+    for (const replica of changed)
       if (!this.#pasts.has(replica)) this.#pasts.set(replica, replica.past)
-    const own = groups.with.flatMap(({ latest }) => latest ?? [])
+    if (changed.length > 0)
+      this.#pastOfOthers ??= sumTraffic(groups.without.map(({ past }) => past))
+    const own = changed.flatMap(({ latest }) => latest ?? [])
     const others = groups.without.flatMap(({ latest }) => latest ?? [])
-    const without = sumTraffic(others)
     this.#replicas = { replicasWith: own.length, replicasWithout: others.length }
     if (own.length === 0) return
-    this.#before = groups.with.reduce(
-      (sum, replica) => addTraffic(sum, this.#pasts.get(replica) ?? noTraffic),
-      noTraffic,
-    )
+    const without = sumTraffic(others)
+    this.#before = sumTraffic(changed.map((replica) => this.#pasts.get(replica) ?? noTraffic))
     if (this.#intervals.push({ at, with: sumTraffic(own), without }) > intervalsKept)
       this.#intervals.shift()
-    const samples = groups.with.flatMap((replica) => this.#sampleOf(replica, without) ?? [])
-    this.#isCompared = samples.length > 0
-    this.#tests.add(samples, without, Math.floor((samples.length * (100 - applied)) / 100))
-    this.#harmedSince = this.#tests.harm && (this.#harmedSince ?? at - intervalMs)
+    this.#test(groups.with, { latest: without, usual: this.#pastOfOthers ?? noTraffic }, applied)
+    this.#harmedSince = this.#harm && (this.#harmedSince ?? at - intervalMs)
+  }
+
+  #test(changed: Groups['with'], others: Sample, applied: number): void {
+    const add = (tests: HarmTests, samples: readonly Sample[]): void => {
+      tests.add(samples, others, Math.floor((samples.length * (100 - applied)) / 100))
+    }
+    const bySigner = new Map<Id, HarmTests>()
+    const all: Sample[] = []
+    for (const [signer, replicas] of changed) {
+      const samples = replicas.flatMap((replica) => this.#sampleOf(replica, others.latest) ?? [])
+      pushAll(all, samples)
+      if (changed.size === 1) continue
+      const tests = this.#testsBySigner.get(signer) ?? new HarmTests()
+      add(tests, samples)
+      bySigner.set(signer, tests)
+    }
+    add(this.#tests, all)
+    this.#testsBySigner = bySigner
+    this.#isCompared = all.length > 0
   }
 
   #sampleOf(replica: ReplicaTraffic, others: Traffic): Sample | undefined {
-    const { latest } = replica
-    const usual = [this.#pasts.get(replica), this.#servicePast, others].find(
+    const { latest, past: recent } = replica
+    const usual = [this.#pasts.get(replica), this.#pastOfNew, others].find(
       (one) => one !== undefined && one.requests >= usualRequestsMin,
     )
-    return latest && usual && { latest, usual }
+    return latest && usual && { latest, usual, recent }
+  }
+
+  /** The replicas of one signer can make the stage wait, but only all together undo the change. */
+  get #harm(): Harm | undefined {
+    const [ofOne] = Array.from(this.#testsBySigner.values()).flatMap(({ harm }) => harm ?? [])
+    return this.#tests.harm ?? (ofOne && { ...ofOne, finding: 'doubtful' })
   }
 
   /** Another change is undone, which may have caused all that was seen so far. */
   beginAgain(): void {
     this.#tests = new HarmTests()
+    this.#testsBySigner.clear()
     this.#harmedSince = undefined
   }
 
@@ -87,19 +124,24 @@ export class ChangeRequests {
     return this.#harmedSince !== undefined
   }
 
+  get finding(): RequestFinding {
+    if (this.#harm !== undefined) return this.#harm.finding
+    const { length } = this.#intervals
+    if (length === 0) return 'warming-up'
+    const requests = this.#intervals.reduce((sum, one) => sum + one.with.requests, 0)
+    return this.#isCompared && requests >= requestsPerIntervalMin * length ? 'no-harm' : 'too-few'
+  }
+
   get found(): ServiceRequests {
     const since = this.#harmedSince
     const shown = this.#intervals.filter(({ at }) => at > (since ?? -Infinity))
-    const own = sumTraffic(shown.map((one) => one.with))
-    const isEnough = this.#isCompared && own.requests >= requestsPerIntervalMin * shown.length
-    const calm = shown.length === 0 ? 'warming-up' : isEnough ? 'no-harm' : 'too-few'
     return {
       service: this.#service,
-      finding: calm,
-      ...this.#tests.harm,
+      finding: this.finding,
+      ...this.#harm,
       ...(since !== undefined && { since }),
       ...this.#replicas,
-      with: summarise(own),
+      with: summarise(sumTraffic(shown.map((one) => one.with))),
       without: summarise(sumTraffic(shown.map((one) => one.without))),
       before: summarise(this.#before),
       intervals: this.#intervals.map((one) => ({

@@ -40,13 +40,30 @@ export function errorsAgainstUsual(errors: number, expected: number): number {
   )
 }
 
-/** One more error is assumed, because a short past may have had none by luck. */
-export const usualErrorRate = ({ requests, errors }: Traffic): number =>
-  Math.max(usualRateMin, (errors + 1) / requests)
+export const errorRateOf = ({ requests, errors }: Traffic): number => errors / (requests || 1)
 
-/** The durations of one interval depend on each other, so it only counts whether they look slower. */
-export function slownessAgainst(own: Traffic, other: Traffic): number {
-  if (Math.min(own.timed, other.timed) < timedMin) return 1
+/** One more error is assumed among the `known` requests, because a short past may have had none by luck. */
+export const usualErrorRate = (usual: Traffic, known = usual.requests): number =>
+  Math.max(usualRateMin, errorRateOf(usual) + 1 / known)
+
+/**
+ * Returns what the others' requests would have been on hosts as bad as these have always been. Otherwise a host that
+ * was already worse would stand out in an outage that all share.
+ */
+export function onLikeHosts(others: Traffic, theirUsual: Traffic, ownUsual: Traffic): Traffic {
+  if (theirUsual.requests === 0) return others
+  const rateOf = (usual: Traffic): number => Math.max(usualRateMin, errorRateOf(usual))
+  const slower = theirUsual.timed > 0 ? meanDoublings(ownUsual) - meanDoublings(theirUsual) : 0
+  return {
+    ...others,
+    requests: others.requests / Math.max(1, rateOf(ownUsual) / rateOf(theirUsual)),
+    doublings: others.doublings + others.timed * Math.max(0, slower),
+  }
+}
+
+/** The durations of one interval depend on each other, so it only counts whether they look slower. Undefined for too few. */
+export function slownessAgainst(own: Traffic, other: Traffic): number | undefined {
+  if (Math.min(own.timed, other.timed) < timedMin) return undefined
   const { byChance, ifHarmed } = looksSlower
   const isSlower = meanDoublings(own) - meanDoublings(other) > Math.log2(slowerTimes)
   return isSlower ? ifHarmed / byChance : (1 - ifHarmed) / (1 - byChance)

@@ -1,7 +1,9 @@
 /** Tests replicas for more errors and for slower answers: against their own past, and against other replicas. */
 import {
+  errorRateOf,
   errorsAgainstOthers,
   errorsAgainstUsual,
+  onLikeHosts,
   slownessAgainst,
   usualErrorRate,
 } from './evidence.js'
@@ -9,10 +11,12 @@ import { evidenceMax, SequentialTest } from './sequential-test.js'
 import { addTraffic, meanDoublings, noTraffic, sumTraffic, type Traffic } from './traffic.js'
 import type { RequestHarm } from './types.js'
 
-/** The latest interval of a replica with the change, and what is usual for that replica. */
+/** The latest interval of some replicas, and what is usual for them. */
 export interface Sample {
   readonly latest: Traffic
   readonly usual: Traffic
+  /** The minutes before the latest interval. */
+  readonly recent?: Traffic
 }
 
 export interface Harm {
@@ -20,40 +24,46 @@ export interface Harm {
   readonly harm: RequestHarm
 }
 
+/** The evidence is undefined if the interval has too few requests to say anything. */
 interface Measure {
-  /** Higher for a replica that is worse off. */
-  readonly badness: (traffic: Traffic) => number
-  readonly againstUsual: (samples: readonly Sample[], own: Traffic) => number
-  readonly againstOthers: (own: Traffic, others: Traffic) => number
+  /** Higher for a replica that is worse off than usual. */
+  readonly badness: (sample: Sample) => number
+  readonly againstUsual: (samples: readonly Sample[], own: Sample) => number | undefined
+  readonly againstOthers: (own: Traffic, others: Traffic) => number | undefined
 }
 
 const measures: Readonly<Record<RequestHarm, Measure>> = {
   errors: {
-    badness: ({ errors }) => errors,
-    againstUsual: (samples, { errors }) =>
-      errorsAgainstUsual(
-        errors,
-        samples.reduce(
-          (sum, { latest, usual }) => sum + latest.requests * usualErrorRate(usual),
-          0,
-        ),
-      ),
+    // By one interval alone, rare errors would always be those of the excused replicas.
+    badness: ({ latest, usual, recent = noTraffic }) =>
+      latest.errors + recent.errors - (latest.requests + recent.requests) * errorRateOf(usual),
+    againstUsual: (samples, { latest, usual }) => {
+      if (latest.requests === 0) return undefined
+      const known = sumTraffic([...new Set(samples.map((one) => one.usual))]).requests
+      return errorsAgainstUsual(latest.errors, latest.requests * usualErrorRate(usual, known))
+    },
     againstOthers: errorsAgainstOthers,
   },
   slowness: {
-    badness: meanDoublings,
-    againstUsual: (samples, own) => slownessAgainst(own, usualDurations(samples)),
+    badness: ({ latest, usual }) => meanDoublings(latest) - meanDoublings(usual),
+    againstUsual: (_samples, { latest, usual }) => slownessAgainst(latest, usual),
     againstOthers: slownessAgainst,
   },
 }
 
-/** Returns what the latest requests would have taken at each replica's usual speed. */
-function usualDurations(samples: readonly Sample[]): Traffic {
-  return samples.reduce(
-    (sum, { latest, usual }) =>
-      usual.timed > 0 ? addTraffic(sum, usual, latest.timed / usual.timed) : sum,
-    noTraffic,
-  )
+/** The evidence of an interval that says nothing. So a finding does not outlast the traffic by more than two minutes. */
+const fading = 0.8
+const nobody: Sample = { latest: noTraffic, usual: noTraffic }
+
+/** In the usual traffic of the sum, each replica has the share that it has of the latest requests. */
+function sumSamples(samples: readonly Sample[]): Sample {
+  return {
+    latest: sumTraffic(samples.map(({ latest }) => latest)),
+    usual: samples.reduce(
+      (sum, { latest, usual }) => addTraffic(sum, usual, latest.requests / usual.requests),
+      noTraffic,
+    ),
+  }
 }
 
 export class HarmTests {
@@ -68,17 +78,21 @@ export class HarmTests {
    * Takes one interval. The `excused` worst samples are left out, as a rule lets some replicas fail. So one bad host, or
    * one that lies, does not decide for a large group.
    */
-  add(samples: readonly Sample[], others: Traffic = noTraffic, excused = 0): void {
+  add(samples: readonly Sample[], others: Sample = nobody, excused = 0): void {
+    const hasOthers = others.latest.requests > 0
+    // A load balancer takes the traffic from replicas that fail, which does not clear them.
+    if (hasOthers && samples.every(({ latest }) => latest.requests === 0)) return
     for (const test of this.#tests) {
       const { badness, againstUsual, againstOthers } = measures[test.harm]
-      const byBadness = (a: Sample, b: Sample): number => badness(b.latest) - badness(a.latest)
-      const counted = excused > 0 ? samples.toSorted(byBadness).slice(excused) : samples
-      const own = sumTraffic(counted.map(({ latest }) => latest))
+      const counted =
+        excused > 0 ? samples.toSorted((a, b) => badness(b) - badness(a)).slice(excused) : samples
+      const own = sumSamples(counted)
       const evidence = againstUsual(counted, own)
-      test.usual.add(evidence)
-      test.harmless.add(1 / evidence)
+      test.usual.add(evidence ?? fading)
+      test.harmless.add(1 / (evidence ?? 1))
+      const alike = onLikeHosts(others.latest, others.usual, own.usual)
       // That a host was worse than others must not count against a change once no others are left.
-      test.others.add(others.requests > 0 ? againstOthers(own, others) : 1 / evidenceMax)
+      test.others.add(hasOthers ? (againstOthers(own.latest, alike) ?? fading) : 1 / evidenceMax)
     }
   }
 

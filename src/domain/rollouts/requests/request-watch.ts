@@ -2,13 +2,14 @@
 import {
   appliedByDefault,
   type Hex16,
+  type Id,
   type Ms,
   type ReportTerms,
 } from '../../../core/approval/index.js'
 import { eachInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
 import { serviceNameOf, serviceOf } from '../known-unit.js'
-import { unitForgottenAfterMs } from '../limits.js'
+import { countingServicesPerSignerMax, unitForgottenAfterMs } from '../limits.js'
 import type { Reach } from '../reach.js'
 import { countingReporters, distinctReporters, type Documents } from '../reporters.js'
 import type { KnownUnit } from '../types.js'
@@ -19,6 +20,10 @@ import type { RequestFinding, ServiceRequests } from './types.js'
 
 /** Each change that is followed takes a look at every replica of the service. */
 const changesPerServiceMax = 8
+/** A change is followed for its bake, and at least this long after its last stage has begun. */
+const followedMsMin = 15 * 60 * 1000
+/** Harm that lasts is named for this much longer. After that, it is how the service is. */
+const harmNamedMs = 24 * 60 * 60 * 1000
 const servicesShownMax = 5
 const worstFirst: readonly RequestFinding[] = [
   'harmed',
@@ -32,6 +37,10 @@ const worstFirst: readonly RequestFinding[] = [
 export interface FollowedChange {
   readonly changeId: Hex16
   readonly reach: Reach
+  /** The log time of its activation. */
+  readonly at: Ms
+  /** When its pre-approved rollback expires, if that is known yet. */
+  readonly until?: Ms | undefined
   readonly reports?: ReportTerms | undefined
 }
 
@@ -44,13 +53,21 @@ interface Moment {
 interface Replica {
   unit: KnownUnit
   readonly traffic: ReplicaTraffic
-  /** When it was last seen in an attempt of a comparison, which restarts its program. */
-  attemptedAt: Ms
+  /** When it was last seen in an attempt of a comparison, or with a change that is undone. */
+  strayedAt: Ms
+}
+
+/** Those of one service. `all` also has those that have gone, whose past may stand in for that of a new one. */
+interface Replicas {
+  readonly all: readonly Replica[]
+  readonly counting: readonly Replica[]
 }
 
 interface Followed {
   readonly requests: ChangeRequests
   readonly isUndone: boolean
+  /** All that the replicas of the service read. */
+  readonly reads: readonly string[]
 }
 
 const keyOf = (unit: KnownUnit): string => `${unit.signer} ${serviceOf(unit)}\n${unit.unit}`
@@ -63,17 +80,18 @@ export class RequestWatch {
   #dueAt: Ms = -Infinity
 
   /** Returns what the services show, the worst first. After a rollback, that is what they showed last. */
-  about(changeId: Hex16): readonly ServiceRequests[] {
-    const rank = ({ finding }: ServiceRequests): number => worstFirst.indexOf(finding)
+  about(changeId: Hex16, maySee: (read: string) => boolean = () => true): ServiceRequests[] {
     return this.#following(changeId)
-      .map(({ found }) => found)
-      .sort((a, b) => rank(a) - rank(b))
+      .filter(({ reads }) => reads.every(maySee))
+      .map(({ requests }) => ({ requests, rank: worstFirst.indexOf(requests.finding) }))
+      .sort((a, b) => a.rank - b.rank)
       .slice(0, servicesShownMax)
+      .map(({ requests }) => requests.found)
   }
 
   /** True while the requests of some service point to harm, surely or not. */
   isSuspect(changeId: Hex16): boolean {
-    return this.#following(changeId).some(({ pointsToHarm }) => pointsToHarm)
+    return this.#following(changeId).some(({ requests }) => requests.pointsToHarm)
   }
 
   /** The findings that call for a verdict: by {@link serviceOf}, and then by change. */
@@ -92,12 +110,15 @@ export class RequestWatch {
     const isDue = nowMs >= this.#dueAt || nowMs < this.#dueAt - intervalMs
     if (!isDue) return
     this.#dueAt = nowMs + intervalMs
-    const counting = yield* this.#count(units, nowMs)
+    const counting = yield* this.#count(units, changes.filter(isUndone), nowMs)
     const followed = new Map<string, ReadonlyMap<Hex16, Followed>>()
     const alarms = new Map<string, ReadonlyMap<Hex16, ServiceRequests>>()
-    for (const [service, replicas] of yield* groupInSteps(counting, (one) => serviceOf(one.unit))) {
+    const services = yield* groupInSteps(this.#replicas.values(), (one) => serviceOf(one.unit))
+    for (const [service, all] of services) {
+      const replicas = { all, counting: all.filter((one) => counting.has(one)) }
+      if (replicas.counting.length === 0) continue
       const known = this.#followed.get(service) ?? new Map<Hex16, Followed>()
-      const own = yield* followAll(changesOf(replicas, changes), known, replicas, moment)
+      const own = yield* followAll(changes, known, replicas, moment)
       followed.set(service, own)
       const alarming = alarmsAmong(own)
       if (alarming.size > 0) alarms.set(service, alarming)
@@ -107,27 +128,34 @@ export class RequestWatch {
     this.#alarms = alarms
   }
 
-  #following(changeId: Hex16): ChangeRequests[] {
-    return [...this.#followed.values()].flatMap((own) => own.get(changeId)?.requests ?? [])
+  #following(changeId: Hex16): Followed[] {
+    return [...this.#followed.values()].flatMap((own) => own.get(changeId) ?? [])
   }
 
   /** Ends the interval of each replica that counts, and returns those. */
-  *#count(units: readonly KnownUnit[], nowMs: Ms): Steps<readonly Replica[]> {
+  *#count(
+    units: readonly KnownUnit[],
+    undone: readonly FollowedChange[],
+    nowMs: Ms,
+  ): Steps<ReadonlySet<Replica>> {
     const counting = new Set<Replica>()
+    const hasRoomFor = roomForServices()
     yield* eachInSteps(units, (unit) => {
       if (unit.requests === undefined || unit.presence !== 'reporting' || unit.isReplaced) return
+      if (!hasRoomFor(unit)) return
       const key = keyOf(unit)
       const replica = this.#replicas.get(key) ?? {
         unit,
         traffic: new ReplicaTraffic(),
-        attemptedAt: -Infinity,
+        strayedAt: -Infinity,
       }
       if (counting.has(replica)) return
       counting.add(replica)
       this.#replicas.set(key, replica)
       replica.unit = unit
-      if (unit.comparison?.changeId !== undefined) replica.attemptedAt = nowMs
-      const coldAt = Math.max(unit.startedAt, unit.revisionSince, replica.attemptedAt)
+      const awaitsRollback = undone.some(({ reach }) => lacksRollback(unit, reach))
+      if (awaitsRollback || unit.comparison?.changeId !== undefined) replica.strayedAt = nowMs
+      const coldAt = Math.max(unit.startedAt, unit.revisionSince, replica.strayedAt)
       replica.traffic.next(trafficOf(unit.requests), unit.heardAt, coldAt)
     })
     // A replica that restarts keeps its past. New names come without end, so few are kept that have gone.
@@ -136,18 +164,35 @@ export class RequestWatch {
       const isOld = isCrowded || nowMs > replica.unit.heardAt + unitForgottenAfterMs
       if (isOld && !counting.has(replica)) this.#replicas.delete(key)
     })
-    return [...counting]
+    return counting
   }
 }
 
+const trafficIn = (some: readonly Replica[]): ReplicaTraffic[] => some.map((one) => one.traffic)
+
 const isUndone = ({ reach }: FollowedChange): boolean => reach.change.rolledBackAt !== undefined
 
-/** Returns the newest changes that these replicas read, and those whose stages go on. */
+const lacksRollback = (unit: KnownUnit, reach: Reach): boolean =>
+  unit.revision < (reach.change.rolledBackAt ?? 0) &&
+  reach.isReadBy(unit) &&
+  reach.deliveredAt(unit) !== undefined &&
+  sideOf(unit, reach) !== 'with'
+
+function roomForServices(): (unit: KnownUnit) => boolean {
+  const bySigner = new Map<Id, Set<string>>()
+  return (unit) => {
+    const services = bySigner.get(unit.signer) ?? new Set()
+    bySigner.set(unit.signer, services)
+    if (services.size < countingServicesPerSignerMax) services.add(serviceOf(unit))
+    return services.has(serviceOf(unit))
+  }
+}
+
+/** Returns the newest changes that concern these reads, and those whose stages go on. */
 function changesOf(
-  replicas: readonly Replica[],
+  reads: readonly string[],
   changes: readonly FollowedChange[],
 ): readonly FollowedChange[] {
-  const reads = [...new Set(replicas.flatMap(({ unit }) => unit.reads))]
   const read = changes.filter(({ reach }) => reach.isReadBy({ reads }))
   return read.filter(
     (one, at) =>
@@ -155,54 +200,64 @@ function changesOf(
   )
 }
 
+function isOver(
+  { reach, at, until = 0 }: FollowedChange,
+  known: Followed | undefined,
+  nowMs: Ms,
+): boolean {
+  const bakedAt = Math.max(until, (reach.change.delivery.moves.at(-1)?.at ?? at) + followedMsMin)
+  return !reach.isRollingOut && nowMs > bakedAt + (known?.requests.pointsToHarm ? harmNamedMs : 0)
+}
+
 function* followAll(
-  changes: readonly FollowedChange[],
+  all: readonly FollowedChange[],
   known: ReadonlyMap<Hex16, Followed>,
-  replicas: readonly Replica[],
+  replicas: Replicas,
   moment: Moment,
 ): Steps<ReadonlyMap<Hex16, Followed>> {
+  const reads = [...new Set(replicas.counting.flatMap(({ unit }) => unit.reads))]
+  const changes = changesOf(reads, all)
   const hasNewRollback = changes.some(
     (one) => isUndone(one) && known.get(one.changeId)?.isUndone === false,
   )
   const followed = new Map<Hex16, Followed>()
   for (const change of changes) {
     const before = known.get(change.changeId)
-    if (hasNewRollback && !isUndone(change)) before?.requests.beginAgain()
-    const next = yield* follow(change, before, replicas, moment)
-    if (next !== undefined) followed.set(change.changeId, next)
+    if (isUndone(change)) {
+      if (before?.isUndone === false) before.requests.restorePasts(trafficIn(replicas.all))
+      if (before !== undefined) followed.set(change.changeId, { ...before, isUndone: true })
+    } else if (!isOver(change, before, moment.nowMs)) {
+      if (hasNewRollback) before?.requests.beginAgain()
+      const requests = yield* follow(change, before?.requests, replicas, moment)
+      if (requests !== undefined)
+        followed.set(change.changeId, { requests, reads, isUndone: false })
+    }
   }
   return followed
 }
 
 function* follow(
-  change: FollowedChange,
-  known: Followed | undefined,
-  all: readonly Replica[],
+  { reach, reports = { from: [], applied: appliedByDefault } }: FollowedChange,
+  known: ChangeRequests | undefined,
+  { all, counting }: Replicas,
   { nowMs, reads }: Moment,
-): Steps<Followed | undefined> {
-  if (isUndone(change)) {
-    if (known?.isUndone === false) known.requests.restorePasts(all.map(({ traffic }) => traffic))
-    return known && { ...known, isUndone: true }
-  }
-  const { reach, reports = { from: [], applied: appliedByDefault } } = change
+): Steps<ChangeRequests | undefined> {
   const reporters = yield* distinctReporters(all.map(({ unit }) => unit))
   const signers = new Set(
     reporters.filter(countingReporters(reads, reports)).map((one) => one.signer),
   )
-  const replicas = all.filter(({ unit }) => signers.has(unit.signer) && reach.isReadBy(unit))
+  const counts = ({ unit }: Replica): boolean => signers.has(unit.signer) && reach.isReadBy(unit)
+  const replicas = counting.filter(counts)
   const [first] = replicas
   if (first === undefined) return known
   const sides = yield* reach.map(replicas, ({ unit }) => sideOf(unit, reach))
-  const on = (side: Side): readonly ReplicaTraffic[] =>
-    replicas.flatMap(({ traffic }, at) => (sides[at] === side ? traffic : []))
+  const on = (side: Side): readonly Replica[] => replicas.filter((_one, at) => sides[at] === side)
+  const bySigner = yield* groupInSteps(on('with'), ({ unit }) => unit.signer)
+  const changed = new Map(Array.from(bySigner, ([signer, own]) => [signer, trafficIn(own)]))
   const requests =
-    known?.requests ??
-    new ChangeRequests(
-      serviceNameOf(first.unit),
-      replicas.map(({ traffic }) => traffic),
-    )
-  requests.next({ with: on('with'), without: on('without') }, reports.applied, nowMs)
-  return { requests, isUndone: false }
+    known ?? new ChangeRequests(serviceNameOf(first.unit), trafficIn(all.filter(counts)))
+  requests.next({ with: changed, without: trafficIn(on('without')) }, reports.applied, nowMs)
+  return requests
 }
 
 type Side = 'with' | 'without' | 'unknown'

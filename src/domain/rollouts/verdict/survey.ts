@@ -1,10 +1,5 @@
 /** Fills in the table for one change: a row for each service that reads it, with what else its verdict depends on. */
-import {
-  appliedByDefault,
-  type Hex16,
-  type Ms,
-  type ReportTerms,
-} from '../../../core/approval/index.js'
+import { appliedByDefault, type Hex16, type Ms } from '../../../core/approval/index.js'
 import { filterInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
@@ -12,9 +7,8 @@ import { isFailing } from '../accidents.js'
 import type { History } from '../blame.js'
 import { reportedServiceOf, type OutsideCause } from '../outside-causes.js'
 import { roleOf, serviceOf } from '../known-unit.js'
-import type { Reach } from '../reach.js'
 import { countingReporters, type Documents } from '../reporters.js'
-import type { RequestWatch } from '../requests/request-watch.js'
+import type { FollowedChange, RequestWatch } from '../requests/request-watch.js'
 import type { ServiceRequests } from '../requests/types.js'
 import { allOf, failureOf, reportersOf, type Failure, type Reporters } from '../stage-evidence.js'
 import { standingsOf, type Standing } from '../standing.js'
@@ -24,14 +18,7 @@ import type { Context } from './decide.js'
 import { isHealthyWith } from './health.js'
 import { countRow, isNewcomer, type Row } from './table.js'
 
-export interface WatchedChange {
-  readonly changeId: Hex16
-  readonly reach: Reach
-  /** The log time of its activation. */
-  readonly at: Ms
-  /** When its pre-approved rollback expires, if that is known yet. */
-  readonly until?: Ms | undefined
-  readonly reports?: ReportTerms | undefined
+export interface WatchedChange extends FollowedChange {
   /** True for an emergency or a switch. */
   readonly isUrgent?: boolean | undefined
 }

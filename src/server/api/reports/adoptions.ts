@@ -34,12 +34,14 @@ export interface AdoptionQuery {
   readonly paths: readonly Path[]
   /** Reports whether the asker may read all that a unit reads under this prefix. */
   readonly seesAllOf: (prefix: string) => boolean
+  /** The same for the counts of requests, which quote no value. The default is `seesAllOf`. */
+  readonly seesCountsOf?: (prefix: string) => boolean
 }
 
 /** What this node has concluded from the reports. */
 interface Findings {
   verdictOn(changeId: Hex16): Verdict | undefined
-  requestsOn(changeId: Hex16): readonly ServiceRequests[]
+  requestsOn(changeId: Hex16, maySee?: (read: string) => boolean): readonly ServiceRequests[]
   requestAlarms(): Alarms
   /** Returns undefined if the replica does not count its requests, or has only just begun. */
   requestsPerSecond(unit: KnownUnit): number | undefined
@@ -114,7 +116,7 @@ export function reachOf(
 export function* adoptionsOf(
   now: () => ConfigReads,
   port: Fleet,
-  { changeIds, paths, seesAllOf }: AdoptionQuery,
+  { changeIds, paths, seesAllOf, seesCountsOf = seesAllOf }: AdoptionQuery,
 ): Steps<readonly Adoption[]> {
   if (changeIds.length + paths.length > adoptionsMax) {
     const message = `Ask for at most ${adoptionsMax} changes and paths at once.`
@@ -141,7 +143,7 @@ export function* adoptionsOf(
     const adoption = verdict ? yield* paced(() => withVerdict(counted, verdict, now())) : counted
     const isOverwritten =
       changeIds.includes(changeId) && (yield* isRollbackOverwritten(now, change))
-    const requests = port.findings?.()?.requestsOn(changeId) ?? []
+    const requests = port.findings?.()?.requestsOn(changeId, seesCountsOf) ?? []
     adoptions.push({
       ...adoption,
       ...(requests.length > 0 && { requests }),

@@ -35,7 +35,9 @@ export function* forecastOf(
   const reach = new Reach({ delivery: { changeId: '', moves: [] }, paths })
   const running = yield* filterInSteps(yield* port.units(), (unit) => {
     const isGone = unit.isReplaced === true || unit.problem?.kind === 'silent'
-    return unit.presence === 'reporting' && !isGone && reach.isReadBy(unit)
+    return (
+      unit.presence === 'reporting' && !isGone && reach.isReadBy(unit) && unit.reads.every(maySee)
+    )
   })
   const { reports = { from: [] } } = combineReports(terms.rules)
   const counted = (yield* distinctReporters(running)).filter(countingReporters(now(), reports))

@@ -132,8 +132,8 @@ export class UnitResponder {
     return this.#isWatching ? this.#verdicts.about(changeId)?.verdict : undefined
   }
 
-  requestsOn(changeId: Hex16): readonly ServiceRequests[] {
-    return this.#verdicts.requests.about(changeId)
+  requestsOn(changeId: Hex16, maySee?: (read: string) => boolean): readonly ServiceRequests[] {
+    return this.#verdicts.requests.about(changeId, maySee)
   }
 
   requestAlarms(): Verdicts['requests']['alarms'] {

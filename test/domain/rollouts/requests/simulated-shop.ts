@@ -28,6 +28,8 @@ export interface Replica {
   readonly changes: Set<Hex16>
   restartedAt: number
   revision: number
+  /** What it says instead of the usual, such as another signer. */
+  says?: Partial<KnownUnit>
 }
 
 export interface ShopOptions {
@@ -106,9 +108,15 @@ export class SimulatedShop {
       if (!host.changes.has(changeId)) this.#restart(host).changes.add(changeId)
   }
 
-  rollBack(changeId: Hex16): void {
+  /** The replicas that are `waiting` for their turn keep the change. */
+  rollBack(changeId: Hex16, waiting: readonly number[] = []): void {
     this.#edit(changeId, (_change, rolledBackAt) => ({ rolledBackAt }))
-    for (const host of this.#hosts) if (host.changes.delete(changeId)) this.#restart(host)
+    for (const host of this.#hosts)
+      if (!waiting.includes(host.number) && host.changes.delete(changeId)) this.#restart(host)
+  }
+
+  replica(number: number): Replica {
+    return this.#hosts[number]!
   }
 
   /** Runs for this long, or until the node blames a change. Returns that one. */
@@ -176,6 +184,7 @@ export class SimulatedShop {
       revisionSince: Math.max(0, 1000 * host.restartedAt),
       heardAt: 1000 * this.second,
       requests: { ...counts, durations: [...counts.durations] },
+      ...host.says,
     })
   }
 

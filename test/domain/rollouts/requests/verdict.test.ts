@@ -1,6 +1,8 @@
 /** What a node concludes from requests. Each shop has run for five minutes, with 20 requests a second on each replica. */
 import t from 'tap'
 import { explainVerdict, Verdicts } from '../../../../src/domain/rollouts/index.js'
+import { countingServicesPerSignerMax } from '../../../../src/domain/rollouts/limits.js'
+import { unit } from '../fleet.js'
 import { SimulatedShop, type Behaviour, type Replica } from './simulated-shop.js'
 
 const broken: Behaviour = { errorRate: 0.3 }
@@ -76,6 +78,115 @@ await t.test('a bad host is not held against a change when an outage follows', a
     world.fault = () => ({ errorRate: 0.8 })
     t.equal(shop.run(200), undefined)
   }
+})
+
+await t.test('a slow host is not held against a change when all become slow', async (t) => {
+  const { shop, world } = openShop()
+  world.fault = ({ number }) => (number === 0 ? { slower: 4 } : {})
+  shop.run(900)
+  const changeId = shop.change([0])
+  shop.run(90)
+  world.fault = ({ number }) => ({ slower: number === 0 ? 16 : 4 })
+  t.equal(shop.run(200), undefined)
+  t.equal(shop.requestsOn(changeId)?.finding, 'raised')
+})
+
+await t.test('a new replica may be as slow as the slowest was, and no slower', async (t) => {
+  for (const [slower, isUndone] of [
+    [4, false],
+    [20, true],
+  ] as const) {
+    const { shop, world } = openShop(10)
+    shop.replica(0).says = { presence: 'left' }
+    world.fault = ({ number }) => (number === 1 ? { slower: 4 } : {})
+    shop.run(1000)
+    shop.replica(1).says = { presence: 'left' }
+    const changeId = shop.change([0])
+    shop.run(10)
+    shop.replica(0).says = {}
+    world.fault = ({ number }) => (number === 0 ? { slower } : {})
+    t.equal(shop.run(200), isUndone ? changeId : undefined)
+  }
+})
+
+await t.test(
+  'a finding ends with the traffic, but not with that of the change alone',
+  async (t) => {
+    for (const isAll of [true, false]) {
+      const { shop, world } = openShop()
+      const changeId = shop.change([0])
+      world.fault = ({ number }) => (isAll || number === 0 ? broken : {})
+      shop.run(isAll ? 120 : 40)
+      world.fault = ({ number }) => (isAll || number === 0 ? { busier: 0 } : {})
+      shop.run(180)
+      t.equal(shop.verdicts.requests.isSuspect(changeId), !isAll)
+    }
+  },
+)
+
+await t.test('a change is followed for its bake, and for a day if harm lasts', async (t) => {
+  const { shop, bad } = openShop(2, 2)
+  const calm = shop.change('all')
+  shop.run(1000)
+  t.equal(shop.requestsOn(calm), undefined)
+  const changeId = bad('all')
+  shop.run(2000)
+  t.equal(shop.requestsOn(changeId)?.finding, 'raised')
+  shop.second += 24 * 3600
+  shop.run(20)
+  t.equal(shop.requestsOn(changeId), undefined)
+})
+
+await t.test('replicas that wait for a rollback say nothing about another change', async (t) => {
+  const { shop, bad } = openShop(10, 5)
+  shop.change([0, 1, 2, 3])
+  shop.run(90)
+  const changeId = bad([0, 1, 2, 3])
+  t.equal(shop.run(120), changeId)
+  shop.rollBack(changeId, [1, 2, 3])
+  t.equal(shop.run(200), undefined)
+})
+
+await t.test('rare errors of many replicas are not excused as those of a few', async (t) => {
+  const { shop, world } = openShop(100, 0.2)
+  const changeId = shop.change(Array.from({ length: 50 }, (_, number) => number))
+  world.fault = ({ changes }) => (changes.has(changeId) ? { errorRate: 0.05 } : {})
+  t.equal(shop.run(300), changeId)
+})
+
+await t.test('a relay cannot let a stage pass by inventing healthy requests', async (t) => {
+  const { shop, world } = openShop()
+  const changeId = shop.change([0, 1])
+  shop.replica(1).says = { signer: 'edge' }
+  world.fault = ({ number }) => [broken, { errorRate: 0, busier: 200 }][number] ?? {}
+  t.equal(shop.run(120), undefined)
+  t.ok(shop.verdicts.requests.isSuspect(changeId))
+})
+
+await t.test('counts are shown only to those who may read all that a service reads', async (t) => {
+  const { shop } = openShop()
+  const changeId = shop.change([0])
+  shop.run(20)
+  t.equal(shop.verdicts.requests.about(changeId, () => true).length, 1)
+  t.strictSame(
+    shop.verdicts.requests.about(changeId, () => false),
+    [],
+  )
+})
+
+await t.test('the nodes follow a limited number of services of one signer', async (t) => {
+  const replicas = countingServicesPerSignerMax + 1
+  const shop = new SimulatedShop({ seed: 1, replicas, perSecond: 1, behaviour: () => ({}) })
+  const units = Array.from({ length: replicas }, (_, number) => {
+    const says = { reads: [`/prod/${number}/`] }
+    shop.replica(number).says = says
+    return unit(`shop-${number}`, { ...says, requests: { total: 0, errors: 0 } })
+  })
+  shop.run(30)
+  t.strictSame(
+    units.slice(-2).map((one) => shop.verdicts.requests.requestsPerSecond(one) !== undefined),
+    [true, false],
+  )
 })
 
 await t.test('requests never undo a switch or an emergency', async (t) => {
