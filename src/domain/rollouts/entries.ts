@@ -158,6 +158,7 @@ export function knownOf(entry: Entry): KnownUnit {
   if (report.labels !== undefined) known.labels = report.labels
   if (problem !== undefined) known.problem = problem
   if (problem?.kind === 'silent' && run.lastFailure !== undefined) known.diedOf = run.lastFailure
+  if (entry.relay !== null && report.requests !== undefined) known.countedAt = entry.heardAt
   if (trouble !== undefined) known.trouble = trouble
   if (run.follows !== undefined) known.follows = run.follows
   if (run.cure !== undefined) known.cure = run.cure

@@ -59,6 +59,8 @@ export interface KnownUnit extends Reader, ReportDetails {
   /** When it was first heard with this revision. */
   readonly revisionSince: Ms
   readonly heardAt: Ms
+  /** When a relay last passed on its `requests`. */
+  readonly countedAt?: Ms
   /** `unknown`: the node or edge that reports for it is silent. `unreporting`: it reads, and sends no reports. */
   readonly presence: 'reporting' | 'unknown' | 'unreporting' | 'left'
   readonly problem?: Problem

@@ -16,16 +16,16 @@ export class ReplicaTraffic {
   past = noTraffic
   /** Requests in a second, also while it is cold. Undefined until an interval has passed. */
   perSecond: number | undefined
-  #counted: { readonly traffic: Traffic; readonly at: Ms } | undefined
+  #counted: { readonly traffic: Traffic; readonly at: Ms; readonly countedAt: Ms } | undefined
 
-  /** Ends an interval. `coldAt` is when the program last started, or took other values. */
-  next(traffic: Traffic, at: Ms, coldAt: Ms): void {
+  /** Ends an interval. `coldAt` is when the program last started, or took other values. A relay's counts are older than `at`. */
+  next(traffic: Traffic, at: Ms, coldAt: Ms, countedAt = at): void {
     if (this.latest !== undefined)
       this.past = addTraffic(this.latest, this.past, 1 - 1 / pastIntervals)
     const before = this.#counted
     const added = before && at > before.at ? trafficBetween(before.traffic, traffic) : undefined
-    this.#counted = { traffic, at }
-    this.latest = before && before.at >= coldAt + warmUpMs ? added : undefined
+    this.#counted = { traffic, at, countedAt }
+    this.latest = before && before.countedAt >= coldAt + warmUpMs ? added : undefined
     if (before === undefined || added === undefined) return
     const perSecond = (1000 * added.requests) / (at - before.at)
     this.perSecond = (2 * (this.perSecond ?? perSecond) + perSecond) / 3

@@ -156,7 +156,7 @@ export class RequestWatch {
       const awaitsRollback = undone.some(({ reach }) => lacksRollback(unit, reach))
       if (awaitsRollback || unit.comparison?.changeId !== undefined) replica.strayedAt = nowMs
       const coldAt = Math.max(unit.startedAt, unit.revisionSince, replica.strayedAt)
-      replica.traffic.next(trafficOf(unit.requests), unit.heardAt, coldAt)
+      replica.traffic.next(trafficOf(unit.requests), unit.heardAt, coldAt, unit.countedAt)
     })
     // A replica that restarts keeps its past. New names come without end, so few are kept that have gone.
     const isCrowded = this.#replicas.size > 2 * units.length

@@ -163,6 +163,14 @@ await t.test('a relay cannot let a stage pass by inventing healthy requests', as
   t.ok(shop.verdicts.requests.isSuspect(changeId))
 })
 
+await t.test('the warm-up is left out although a relay passes the counts on late', async (t) => {
+  const { shop } = openShop()
+  const changeId = shop.change([0])
+  shop.replica(0).says = { countedAt: 1000 * (shop.second + 19) }
+  shop.run(60)
+  t.equal(shop.requestsOn(changeId)?.finding, 'warming-up')
+})
+
 await t.test('counts are shown only to those who may read all that a service reads', async (t) => {
   const { shop } = openShop()
   const changeId = shop.change([0])
