@@ -1,5 +1,6 @@
 /** What one node can and cannot make a replica do in a comparison. */
 import t from 'tap'
+import { readyMs } from '../../../src/client/replica/comparison/step.js'
 import { failingMsMin } from '../../../src/client/replica/limits.js'
 import type { Turn } from '../../../src/domain/rollouts/index.js'
 import { SimLog } from '../../faults/simulation/units/sim-log.js'
@@ -39,7 +40,7 @@ async function replica(earlier = 'good') {
   await shop.start()
   await shop.change(3, '/a', 'new')
   shop.used.length = 0
-  async function failFor(ms = failingMsMin + 2000): Promise<void> {
+  async function failFor(ms = failingMsMin + readyMs + 2000): Promise<void> {
     shop.world.state = 'failing'
     shop.unit.runsWith(3, { kind: 'failing', revision: 3 })
     await shop.clock.pass(ms)

@@ -22,7 +22,7 @@ const lingerMs = 2500
  * Two replicas can both be ordered: by two nodes, or by one that hears a second offer before the first attempt. Within
  * this time every node has heard that they are ready, and repeats no order while more than one is.
  */
-const readyMs = 2000
+export const readyMs = 2000
 
 type Observed = Extract<Event, { kind: 'observed' }>
 type In<Kind extends Phase['kind']> = Extract<Phase, { kind: Kind }>
@@ -181,7 +181,7 @@ function beginIfRepeated(
   const followed = order.symptom === 'requests' ? [...state.followed, order] : state.followed
   const begun = switchTo({ ...state, standIn: attempt, owesStart, followed }, attempt)
   if (attempt.kind === 'earlier') return begun
-  return stay(begun.state, { kind: 'expectRestart', paths: attempt.paths }, ...begun.actions)
+  return { ...begun, actions: [{ kind: 'expectRestart', paths: attempt.paths }, ...begun.actions] }
 }
 
 function goOnIfNeeded(
@@ -350,7 +350,8 @@ const stay = (state: State, ...actions: readonly Action[]): Next => ({ state, ac
 
 function enter(state: State, phase: Phase, ...actions: readonly Action[]): Next {
   const isAtRest = phase.kind === 'well' || phase.kind === 'gone'
-  return stay({ ...state, phase }, ...actions, ...(isAtRest ? [] : [wait(askAgainMs.min)]))
+  const errands = isAtRest ? [] : [wait(askAgainMs.min)]
+  return { state: { ...state, phase }, actions: [...actions, ...errands] }
 }
 
 const wait = (ms: number): Action => ({ kind: 'wait', ms })
