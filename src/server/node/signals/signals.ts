@@ -149,7 +149,7 @@ export class Signals implements SignalsPort {
         )
         const wanted = new Set(feeds.map(({ reader }) => reader.metric))
         for (const point of decodeMetrics(body, format, (metric) => wanted.has(metric))) {
-          // Whoever watches a histogram means its values, and not their number.
+          // A watched histogram would stand for its values, and a point has only their number.
           if (point.sum !== undefined) continue
           for (const { signal, feed, reader } of feeds) {
             const read = reader.read(point)
