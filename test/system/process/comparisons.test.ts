@@ -157,7 +157,9 @@ await t.test('a replica reads from the receipt whether a change may be tested', 
 
 await t.test('the emergency that status offers gives a rollout to all readers', async (t) => {
   const at = `${prefixes.staged}token`
-  const staged = ['--title=Rotate', `--set=${at}=new`, '--rollback=none']
+  // No service reads the path, so it gets only the stages that the author asks for.
+  const stages = [10, 50, 100].map((share) => `--stage=${share}%:15m`)
+  const staged = ['--title=Rotate', `--set=${at}=new`, '--rollback=none', ...stages]
   const id = await approve(harness, await run(harness, 'propose', '--as=alice', ...staged))
   await t.rejects(harness.client.get(at), { code: 'UNKNOWN_PATH' })
   const hurry = [`--like=${id}`, '--emergency', '--reason=The old one is retired']
