@@ -1,5 +1,10 @@
 /** What the installers of files and of releases share. */
-import { limits, type Reader, type ReadMode, type RequestCounts } from '../../core/approval/index.js'
+import {
+  limits,
+  type Reader,
+  type ReadMode,
+  type RequestCounts,
+} from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, ReadAs } from '../../client/api/index.js'
 import { Reporter, withoutSecrets, type Snapshot } from '../../client/replica/index.js'

@@ -73,11 +73,10 @@ export async function openLocalPort(
   return { ...port, url: await listenAt(server, address), close: () => server.close() }
 }
 
-export function createLocalServer({
-  token,
-  prefixes,
-  unexpected,
-}: PortOptions): Pick<LocalPort, 'serve' | 'dateBy' | 'onExport'> & {
+export function createLocalServer({ token, prefixes, unexpected }: PortOptions): Pick<
+  LocalPort,
+  'serve' | 'dateBy' | 'onExport'
+> & {
   readonly server: FastifyInstance
 } {
   let served: { readonly source: ServedValues; readonly flags: Flags } | undefined

@@ -21,7 +21,7 @@ interface Past {
   tests: HarmTests
 }
 
-interface Judged {
+interface Attempted {
   readonly usual: Traffic
   readonly harm: RequestHarm
   readonly tests: HarmTests
@@ -35,7 +35,7 @@ export class OwnRequests {
   readonly #traffic = new ReplicaTraffic()
   #values: Values | undefined
   #pasts: readonly Past[] = []
-  #attempt: Judged | undefined
+  #attempt: Attempted | undefined
   #coldAtMs = 0
 
   /** `usual` is only found in an attempt. */

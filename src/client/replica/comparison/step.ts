@@ -73,7 +73,7 @@ function onObserved(state: State, event: Observed): Next {
       return nowMs < phase.warmAtMs ? stay(seen) : settle(say(seen, undefined), symptom, nowMs)
     case 'trying':
       if (!isKnown) return stay(state)
-      return judge(phase.attempt.kind === 'earlier' ? state : seen, phase, event)
+      return observeAttempt(phase.attempt.kind === 'earlier' ? state : seen, phase, event)
     case 'switching':
     case 'leaving':
     case 'crashed':
@@ -93,7 +93,7 @@ const settle = (state: State, symptom: Symptom | undefined, sinceMs: number): Ne
 
 const healthByRequests = { raised: 'failing', usual: 'healthy', unclear: 'starting' } as const
 
-function judge(state: State, { attempt, sinceMs }: In<'trying'>, event: Observed): Next {
+function observeAttempt(state: State, { attempt, sinceMs }: In<'trying'>, event: Observed): Next {
   const said = state.reported?.health
   if (event.health === 'failing') {
     // A program that takes values in place gets some time to recover.

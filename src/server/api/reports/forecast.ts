@@ -58,11 +58,12 @@ function plannedOf(body: ProposeBody, terms: Terms): PlannedChange {
 
 function limitOf(
   { kind, standing, ops }: ProposeBody,
-  { rules, wayBack }: Terms,
+  { rules, wayBack: rollback }: Terms,
 ): PlannedChange['limit'] {
   const setsSecret = ops.some((op) => 'sealed' in op)
   if (kind === 'emergency' || standing !== undefined || setsSecret) return 'protected'
   if (combineReports(rules).reports === undefined) return 'no-reports'
-  const canRollBack = wayBack?.state === 'planned' && wayBack.triggers.includes(unitReportsTrigger)
+  const canRollBack =
+    rollback?.state === 'planned' && rollback.triggers.includes(unitReportsTrigger)
   return canRollBack ? undefined : 'no-rollback'
 }
