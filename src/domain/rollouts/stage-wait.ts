@@ -94,7 +94,7 @@ export function* explainWait(
     const time =
       passesAt === undefined
         ? 'for the time of the stage'
-        : `until about ${timeText(passesAt)}; a restart begins the time of the stage again`
+        : `until about ${timeText(passesAt)}; a restart of replicas or nodes begins that time again`
     return { waitsFor: `its replicas have applied it, and must stay healthy ${time}` }
   }
   const id = shortId(delivery.changeId)

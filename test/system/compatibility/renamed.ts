@@ -11,7 +11,9 @@ export const movedPaths: readonly (readonly [old: string, now: string])[] = []
  * Words for people that the last release's tests wait for or take apart, each with the words of this build. Without
  * these, such a test would end early, and its exit codes and fields would not be compared.
  */
-export const rewordings: readonly (readonly [old: string, now: string])[] = []
+export const rewordings: readonly (readonly [old: string, now: string])[] = [
+  ['because of failed replicas', 'because of harmed replicas'],
+]
 
 /** Code of the last release's tests with which they would wait for ever or could not begin, each with its replacement. No assertion is edited. */
 export const repairs: typeof rewordings = [

@@ -114,6 +114,8 @@ function* withoutRepeats(units: readonly KnownUnit[]): Steps<Iterable<KnownUnit>
 
 const signalledNote = 'It is only signalled, so its environment is still that of its start.'
 
+const comparingNote = 'It runs the values from before a change, for a comparison.'
+
 const driftedNote =
   "A file was edited or deleted: see the agent's log. Propose the edit, or restart the agent to undo it."
 
@@ -121,6 +123,7 @@ const unreadNote =
   'Restart it. If its command, plan or code names its prefixes, first add the missing one there.'
 
 function noteOn(unit: KnownUnit, unread: readonly string[]): string {
+  if (unit.comparison?.kind === 'earlier') return comparingNote
   if (driftedSince(unit) !== undefined) return driftedNote
   if (unread.length > 0) return unreadNote
   return unit.isOnlySignalled === true ? signalledNote : ''

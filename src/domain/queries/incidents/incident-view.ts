@@ -143,7 +143,7 @@ export function describeTimeline(incident: TimelineFacts): readonly TimelineLine
         at + lagMsMax >= firstBadAt),
   )
   const isOfUnits = trigger === undefined || trigger === unitReportsTrigger
-  const text = isOfUnits ? 'the first replica fails' : `${trigger} goes bad`
+  const text = isOfUnits ? 'the first replica shows harm' : `${trigger} goes bad`
   const began = { at: firstBadAt, what: 'went-bad', text } as const
   if (after < 0) return [...lines, began]
   const later = lines.slice(after).map((line) => ({

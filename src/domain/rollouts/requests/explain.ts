@@ -25,3 +25,11 @@ export function requestCountsText({ harm = 'errors', ...groups }: ServiceRequest
     )
     .join('; ')
 }
+
+/** The same for a change that is blamed. If the counts alone do not show the harm, a comparison has. */
+export function blamedRequestsText(requests: ServiceRequests): string {
+  const counts = requestCountsText(requests)
+  return requests.finding === 'harmed'
+    ? counts
+    : `${counts}; a replica did better with the earlier values, and a restart did not help`
+}

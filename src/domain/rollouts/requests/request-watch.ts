@@ -79,10 +79,11 @@ export class RequestWatch {
   #alarms: ReadonlyMap<string, ReadonlyMap<Hex16, ServiceRequests>> = new Map()
   #dueAt: Ms = -Infinity
 
-  /** Returns what the services show, the worst first. After a rollback, that is what they showed last. */
+  /** Returns what the services show, the worst first. After a rollback, only sure harm is still news. */
   about(changeId: Hex16, maySee: (read: string) => boolean = () => true): ServiceRequests[] {
     return this.#following(changeId)
       .filter(({ reads }) => reads.every(maySee))
+      .filter(({ requests, isUndone }) => !isUndone || requests.finding === 'harmed')
       .map(({ requests }) => ({ requests, rank: worstFirst.indexOf(requests.finding) }))
       .sort((a, b) => a.rank - b.rank)
       .slice(0, servicesShownMax)

@@ -35,4 +35,4 @@ export const earlyEndText = (people: string): string => `ended early by ${people
 
 /** Names what a detector has seen: a signal, or the reports of units. */
 export const triggerText = (trigger: string): string =>
-  trigger === unitReportsTrigger ? 'failed replicas' : trigger
+  trigger === unitReportsTrigger ? 'harmed replicas' : trigger

@@ -18,8 +18,13 @@ export function withVerdict(adoption: Adoption, verdict: Verdict, reads: ConfigR
   // A verdict may be half a second older than the rollback.
   if (isOfRollback !== (adoption.of === 'rollback')) return adoption
   const change = isVisible(changeId) ? reads.change(changeId, undefined, 'latest') : undefined
+  const isOfRequests = rows.length > 0 && rows.every(({ requests }) => requests !== undefined)
   const stepTexts = change
-    ? steps.map((step) => stepText(step, change, reads.status().logTime))
+    ? steps.map((step) =>
+        step === 'inspect' && isOfRequests
+          ? "Look at the program's own log first, because its replicas pass their health checks."
+          : stepText(step, change, reads.status().logTime),
+      )
     : []
   return {
     ...adoption,

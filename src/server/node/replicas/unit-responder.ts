@@ -20,7 +20,7 @@ import {
   type Verdict,
   firstHarmOf,
   firstOf,
-  requestCountsText,
+  blamedRequestsText,
   stragglerOf,
   type Failure,
 } from '../../../domain/rollouts/index.js'
@@ -332,7 +332,7 @@ export class UnitResponder {
     if (clock.monotonicMs() < (this.#quietUntil.get(changeId) ?? 0)) return null
     const { requests } = failure
     const why = requests
-      ? requestCountsText(requests)
+      ? blamedRequestsText(requests)
       : `${failure.failed.length} of ${failure.reached} replicas with the change failed`
     const action = this.#closed.has(changeId) ? 'freeze' : 'rollback'
     if (mode === 'watch' || (action === 'freeze' && !mayFreeze)) {

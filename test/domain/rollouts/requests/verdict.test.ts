@@ -1,6 +1,10 @@
 /** What a node concludes from requests. Each shop has run for five minutes, with 20 requests a second on each replica. */
 import t from 'tap'
-import { explainVerdict, Verdicts } from '../../../../src/domain/rollouts/index.js'
+import {
+  blamedRequestsText,
+  explainVerdict,
+  Verdicts,
+} from '../../../../src/domain/rollouts/index.js'
 import { countingServicesPerSignerMax } from '../../../../src/domain/rollouts/limits.js'
 import { unit } from '../fleet.js'
 import { SimulatedShop, type Behaviour, type Replica } from './simulated-shop.js'
@@ -52,6 +56,7 @@ await t.test('a change that all have is named, with the others that could be it'
   t.strictSame([first, second].map(kindOf), ['untested', 'untested'])
   t.strictSame(shop.rulingOn(first)?.verdict.suspects, [second])
   t.match(shop.rulingOn(first)?.verdict.rows, [{ requests: { finding: 'raised' } }])
+  t.match(blamedRequestsText(shop.requestsOn(first)!), /; a replica did better with the earlier/)
 })
 
 await t.test('an outage of all replicas holds the stage only while it lasts', async (t) => {
@@ -169,6 +174,20 @@ await t.test('the warm-up is left out although a relay passes the counts on late
   shop.replica(0).says = { countedAt: 1000 * (shop.second + 19) }
   shop.run(60)
   t.equal(shop.requestsOn(changeId)?.finding, 'warming-up')
+})
+
+await t.test('after a rollback, only counts that showed sure harm remain', async (t) => {
+  for (const [seconds, finding] of [
+    [40, undefined],
+    [120, 'harmed'],
+  ] as const) {
+    const { shop, bad } = openShop()
+    const changeId = bad([0])
+    shop.run(seconds)
+    shop.rollBack(changeId)
+    shop.run(20)
+    t.equal(shop.requestsOn(changeId)?.finding, finding)
+  }
 })
 
 await t.test('counts are shown only to those who may read all that a service reads', async (t) => {

@@ -455,7 +455,7 @@ await t.test('a rollback for failed units names them, without their reasons', as
   t.match(hook.received, [
     {
       body: {
-        text: /because of failed replicas by .* Among the replicas: shop-7 \(refused\)\. https:/,
+        text: /because of harmed replicas by .* Among the replicas: shop-7 \(refused\)\. https:/,
       },
     },
     { body: { type: 'incident.recovered', text: /after 2\.7 s/ } },
