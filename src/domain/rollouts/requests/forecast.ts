@@ -1,4 +1,5 @@
 /** Says beforehand how soon a stage would notice errors. */
+import { maxOf } from '../../../base/lists.js'
 import { requestsPerIntervalMin } from './change-requests.js'
 import { errorsAgainstOthers, errorsAgainstUsual, usualErrorRate } from './evidence.js'
 import { intervalMs, pastIntervals, warmUpMs } from './replica-traffic.js'
@@ -32,7 +33,7 @@ export function msUntilNoticed(perSecond: {
   const intervals = tests.map((evidenceOf) =>
     intervalsUntilSure(typicalEvidence(evidenceOf, requests * forecastErrorRate)),
   )
-  const ms = warmUpMs + (Math.max(...intervals) + 0.5) * intervalMs
+  const ms = warmUpMs + (maxOf(intervals) + 0.5) * intervalMs
   return Number.isFinite(ms) ? ms : undefined
 }
 

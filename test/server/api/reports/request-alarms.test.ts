@@ -80,7 +80,7 @@ await t.test('failing requests are trouble although no replica fails', async (t)
   const sentence = plainText(notice!.sentence)
   t.match(sentence, 'has more failed requests than before, and is still active.')
   t.match(sentence, requestCountsText(adoption!.requests![0]!))
-  t.match(adoption?.verdict?.stepTexts?.[0], "Look at the program's own log first")
+  t.match(adoption?.verdict?.stepTexts[0], "Look at the program's own log first")
 
   await serve(scene, 180)
   t.same(scene.survey.ongoing, [], 'it ends when the requests recover')
