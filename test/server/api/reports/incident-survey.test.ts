@@ -61,8 +61,9 @@ await t.test('a restricted change is listed without its title', async (t) => {
   const since = scene.now
   scene.fail('a')
   await scene.pass(10)
+  const counts = { failing: 1, silent: 0, verdict: 'few' }
   t.strictSame(scene.survey.ongoing, [
-    { changeId, title: '(restricted)', state: 'unblamed', since, failing: 1, silent: 0 },
+    { changeId, title: '(restricted)', state: 'unblamed', since, ...counts },
   ])
 })
 
