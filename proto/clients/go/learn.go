@@ -146,6 +146,10 @@ func (l learner) approved(claimant, id string) (document object) {
 	if err != nil || change.Rollback != nil || change.UndoneBy != nil {
 		return nil
 	}
+	if found.Entry.ModRevision != change.Index {
+		// The autopilot has promoted it, on behalf of this change.
+		return change.nodes.object(id)
+	}
 	for _, write := range change.Writes {
 		if write.Path == path && json.Unmarshal(write.Value, &document) == nil {
 			return document

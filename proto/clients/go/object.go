@@ -17,6 +17,16 @@ func (o object) has(name string) bool {
 	return ok
 }
 
+// with returns a copy that has this member.
+func (o object) with(name string, value any) object {
+	copied := object{}
+	for key, each := range o {
+		copied[key] = each
+	}
+	copied[name] = value
+	return copied
+}
+
 func (o object) hasAny(names ...string) bool { return some(names, o.has) }
 
 func (o object) text(name string) string {

@@ -49,6 +49,8 @@ type VerifiedChange struct {
 
 	// The name of a standing approval that the change, or a step of its lineage, has used.
 	restsOn string
+	// The documents of the nodes that have certified it, by id.
+	nodes object
 }
 
 // StandingApproval is the one that a change has used.
@@ -133,6 +135,7 @@ func verifyAcrossRestores(receipt []byte, clusterID string, restores []string) (
 		KeysFrom:   v.keysFrom,
 		Standing:   v.standing,
 		Temporary:  v.temporary(),
+		nodes:      v.nodes,
 		restsOn:    v.restsOn,
 	}, nil
 }
@@ -163,6 +166,7 @@ type verifier struct {
 	clusterID, origin string
 	restores          []string
 	firstNodes        []object
+	nodes             object
 	proof             *proof
 	proposal          object
 	writes            []Write
@@ -252,10 +256,38 @@ func (v *verifier) checkLog() error {
 			return undecided("A change of the nodes is not in the receipt.")
 		}
 	}
+	v.nodes = nodes
 	return v.proof.check(v.file["leaf"], v.origin, before, before)
 }
 
+// applyReplacement follows the autopilot, which removes a voter and promotes a learner.
+func (v *verifier) applyReplacement(step, nodes object) error {
+	// The leaf has the fields of an activation, and names the change that set the autopilot.
+	proposal, _, err := v.contentOf(step.with("leaf", map[string]any(step.object("leaf").with("type", "activated"))))
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, path := range step.object("leaf").object("body").column("written", "path") {
+		if name := strings.TrimPrefix(path, "/sys/nodes/"); name != path {
+			names = append(names, name)
+		}
+	}
+	isAllowed := some(proposal.objects("ops"), func(op object) bool {
+		return op.text("action") == "put" && op.text("path") == "/sys/cluster/autopilot"
+	})
+	if !isAllowed || len(names) != 2 || nodes.object(names[0]).text("role") != "voter" || nodes.object(names[1]).text("role") != "learner" {
+		return invalid("No approved autopilot could make this replacement.")
+	}
+	delete(nodes, names[0])
+	nodes[names[1]] = map[string]any(nodes.object(names[1]).with("role", "voter"))
+	return nil
+}
+
 func (v *verifier) applyToNodes(step, nodes object) error {
+	if step.object("leaf").text("type") == "replaced" {
+		return v.applyReplacement(step, nodes)
+	}
 	proposal, _, err := v.contentOf(step)
 	if err != nil {
 		return err

@@ -46,6 +46,8 @@ export interface ProvenWrites {
   readonly isEnd?: true | undefined
   /** The writes of the change's rollback, if there was one. */
   readonly takenBack?: ProvenWrites
+  /** What detectors have written on its behalf. */
+  readonly byDetectors?: readonly ProvenWrites[]
 }
 
 interface ProvenWrite extends Pick<WrittenPath, 'content' | 'previousModRevision'> {
@@ -141,7 +143,17 @@ export class Proofs {
       laterStages,
       ...extractWrites(decoded.value.receipt, change.written),
       ...(rolledBack && {
-        takenBack: { ...back, ...rolledBack, written: restoredWrites(rolledBack) },
+        takenBack: { ...back, ...rolledBack, written: writesByPath(rolledBack) },
+      }),
+      ...(change.byDetectors && {
+        byDetectors: change.byDetectors.map((action) => ({
+          ...action,
+          changeId,
+          laterStages: [],
+          mayOverwriteRollout: false,
+          isRollback: false,
+          written: writesByPath(action),
+        })),
       }),
     }
   }
@@ -277,10 +289,11 @@ function asStored(content: WrittenValue['content'], op: Op | undefined): ProvenW
 }
 
 function writesAt(change: ProvenWrites, revision: number): ProvenWrites {
-  return change.takenBack?.index === revision ? change.takenBack : change
+  const later = [change.takenBack, ...(change.byDetectors ?? [])]
+  return later.find((writes) => writes?.index === revision) ?? change
 }
 
-function restoredWrites({ written }: ProvenRollback): ProvenWrites['written'] {
+function writesByPath({ written }: Pick<ProvenRollback, 'written'>): ProvenWrites['written'] {
   return new Map(
     written.map(({ path, previousModRevision, content }) => [
       path,

@@ -1,8 +1,8 @@
 /** Finds the freezes that stop a write: a change, its next stage, or its pre-approved rollback. */
 import { predates } from '../approval/bodies/features.js'
-import type { Freeze } from '../approval/documents/freeze.js'
+import { freezePathOf, type Freeze } from '../approval/documents/freeze.js'
 import { stopsKind } from '../approval/rules/effective.js'
-import type { ChangeKind, Hex16, Op, Id, Path, Ms } from '../approval/types.js'
+import type { ChangeKind, Op, Id, Path, Ms } from '../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../signing/json.js'
@@ -66,8 +66,6 @@ export function freezesOver(
   // The order of the index differs between a running node and a restarted one.
   return found.sort((a, b) => compareCodeUnits(a.freeze, b.freeze))
 }
-
-export const freezePathOf = (changeId: Hex16): Path => `/sys/freezes/detected-${changeId}`
 
 /** Returns the freezes that can stop a choice. Detectors freeze during an incident, which is when a switch is needed. */
 export function freezesForChoices({

@@ -7,8 +7,8 @@ import {
   signBody,
   type JsonObject,
 } from '../../../src/core/signing/index.js'
-import { AuditHarness } from './audit-harness.js'
 import { day, exampleAgent, group, json, minute, nodeAt, person, signerOf } from './harness.js'
+import { ReceiptHarness } from './receipt-harness.js'
 
 const humans = ['alice', 'bob', 'carol']
 export const quorum = ['bob', 'carol']
@@ -26,7 +26,7 @@ export interface HealingOptions {
   readonly autopilot?: Autopilot | null
 }
 
-export class HealingHarness extends AuditHarness {
+export class HealingHarness extends ReceiptHarness {
   constructor({ voters = 3, level = 7, autopilot: document = autopilot }: HealingOptions = {}) {
     const ids = Array.from({ length: voters }, (_, at) => `node-${at + 1}`)
     const nodes = ids.map((id, at) => nodeAt(id, 7101 + at))

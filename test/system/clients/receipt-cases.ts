@@ -50,6 +50,7 @@ import {
   settle,
   type ForgedLineage,
 } from '../../core/audit/receipt/lineage-cases.js'
+import { healedReceipts } from '../../support/state-machine/writers.js'
 import { certifiedLie } from '../../core/audit/receipt/lying-nodes.js'
 import { forgedReached, grantedBy, honestReached } from '../../core/audit/receipt/reached-cases.js'
 import { forgedUses, honestEnds, honestUses } from '../../core/audit/receipt/standing-cases.js'
@@ -98,7 +99,7 @@ export async function receiptCases(isWhole = isThorough): Promise<readonly Recei
   const routine = await routineCases()
   const drafts = [
     ...Object.values(lineages).flatMap((each) => [...alteredLineage(each)]),
-    ...[plain, risky, rolledBack, moved].flatMap((each) => [...altered(each)]),
+    ...[plain, risky, rolledBack, moved, honest.healed].flatMap((each) => [...altered(each)]),
     ...madeUpMessages(risky),
     ...madeUpState(risky),
     ...madeUpState(honest.afterLeave),
@@ -206,6 +207,7 @@ async function honestReceipts() {
     moved: await moved(),
     ...(await emergencies()),
     movedAtOnce: await movedAtOnce(),
+    ...(await healedReceipts()),
     underRequiredStages: await underRequiredStages(),
     discussed: await discussed(),
     ofAgent: await ofAgent(),

@@ -13,7 +13,7 @@ from typing import Any
 from ._envelope import cluster_id_of
 from ._errors import CountersignError
 from ._past_state import member
-from ._receipt import verify_across_restores
+from ._receipt import proven_nodes, verify_across_restores
 from .v1 import audit_pb2, cluster_pb2, config_pb2, invitations_pb2
 
 #: Bounds the work that one node's answer can cause.
@@ -97,6 +97,9 @@ def _approved(ask: Ask, cluster_id: str, restores: Collection[str], claimant: st
         request = audit_pb2.GetReceiptRequest(change_id=entry.change_id, local=True)
         receipt = ask(claimant, '', 'Audit/GetReceipt', request, audit_pb2.GetReceiptResponse).receipt
         change = verify_across_restores(receipt, cluster_id, restores)
+        if entry.mod_revision != change.index:
+            # The autopilot has promoted it, on behalf of this change.
+            return proven_nodes(receipt, cluster_id, restores).get(node_id)
         return None if change.rollback or change.undone_by else change.writes.get(path)
     genesis = ask(claimant, '', 'Invitations/GetFiles', invitations_pb2.GetFilesRequest(), invitations_pb2.GetFilesResponse).genesis
     founders = json.loads(genesis)['nodes'] if cluster_id_of(genesis.encode()) == cluster_id else ()

@@ -112,17 +112,7 @@ def verify_across_restores(
 ) -> VerifiedChange:
     """Also takes a receipt from after a named restore, without its lineage. That is enough to learn of a node."""
     file = _decode(receipt)
-    proof = Proof.parse(file['proof'])
-    genesis = file['genesis']
-    _valid(digest('genesis', canonical_json(genesis)) == cluster_id, 'The receipt belongs to another cluster.')
-    _known(forms.genesis(genesis), f'This version cannot read the genesis of the cluster. {_USE_THE_VERIFIER}')
-    origin, first_nodes = f"{genesis['name']}/{cluster_id}", genesis['nodes']
-    if 'epoch' in file:
-        restore = _named_restore(file['epoch'], restores)
-        origin, first_nodes = f"{origin}/epoch/{restore['epoch']}", restore['nodes']
-
-    nodes = _follow_members(file['members'], first_nodes, origin, cluster_id)
-    proof.check(file['leaf'], origin, nodes, nodes)
+    proof, origin, _ = _check_log(file, cluster_id, restores)
     proposal, writes = _check_content(file, origin, cluster_id)
     facts = file['leaf']['body']
     past = _check_state(file['state'], proof, facts['index'])
@@ -181,13 +171,32 @@ def _named_restore(envelope: dict[str, Any], restores: Collection[str]) -> Any:
     return json.loads(body)
 
 
+def proven_nodes(receipt: bytes, cluster_id: str, restores: Collection[str]) -> dict[str, Any]:
+    """The documents of the nodes that have certified a receipt, by id."""
+    return {node['id']: node for node in _check_log(_decode(receipt), cluster_id, restores)[2]}
+
+
+def _check_log(file: dict[str, Any], cluster_id: str, restores: Collection[str]) -> tuple[Proof, str, list[Any]]:
+    """The proof of the leaf, the origin of its log, and the nodes of today."""
+    proof = Proof.parse(file['proof'])
+    genesis = file['genesis']
+    _valid(digest('genesis', canonical_json(genesis)) == cluster_id, 'The receipt belongs to another cluster.')
+    _known(forms.genesis(genesis), f'This version cannot read the genesis of the cluster. {_USE_THE_VERIFIER}')
+    origin, first_nodes = f"{genesis['name']}/{cluster_id}", genesis['nodes']
+    if 'epoch' in file:
+        restore = _named_restore(file['epoch'], restores)
+        origin, first_nodes = f"{origin}/epoch/{restore['epoch']}", restore['nodes']
+    nodes = _follow_members(file['members'], first_nodes, origin, cluster_id)
+    proof.check(file['leaf'], origin, nodes, nodes)
+    return proof, origin, nodes
+
+
 def _follow_members(steps: list[Any], founders: list[Any], origin: str, cluster_id: str) -> list[Any]:
     """The nodes of today. A majority of the previous nodes has cosigned each change of them."""
     nodes, before, last = {node['id']: node for node in founders}, founders, -1
     for step, following in zip(steps, [*steps[1:], None]):
         proof = Proof.parse(step['proof'])
-        proposal, _ = _check_content(step, origin, cluster_id)
-        for op in proposal['ops']:
+        for op in _ops_of_step(step, nodes, origin, cluster_id):
             folder, _, name = op['path'].rpartition('/')
             if folder == '/sys/nodes' and op['action'] == 'delete':
                 nodes.pop(name, None)
@@ -205,6 +214,20 @@ def _follow_members(steps: list[Any], founders: list[Any], origin: str, cluster_
         else:
             _known(member(following, 'leaf', 'ri') == step['leaf']['ri'], 'A change of the nodes is not in the receipt.')
     return before
+
+
+def _ops_of_step(step: dict[str, Any], nodes: dict[str, Any], origin: str, cluster_id: str) -> list[Any]:
+    """An approved change, or a replacement by the autopilot: that removes a voter, and promotes a learner."""
+    if step['leaf'].get('type') != 'replaced':
+        return _check_content(step, origin, cluster_id)[0]['ops']
+    # The leaf has the fields of an activation, and names the change that set the autopilot.
+    proposal, _ = _check_content({**step, 'leaf': {**step['leaf'], 'type': 'activated'}}, origin, cluster_id)
+    paths = [each['path'] for each in step['leaf']['body']['written'] if each['path'].startswith('/sys/nodes/')]
+    named = [nodes.get(path[len('/sys/nodes/'):], {}) for path in paths]
+    is_allowed = any(op['action'] == 'put' and op['path'] == '/sys/cluster/autopilot' for op in proposal['ops'])
+    is_replacement = [node.get('role') for node in named] == ['voter', 'learner']
+    _valid(is_allowed and is_replacement, 'No approved autopilot could make this replacement.')
+    return [{'action': 'delete', 'path': paths[0]}, {'action': 'put', 'path': paths[1], 'value': {**named[1], 'role': 'voter'}}]
 
 
 def _check_content(activation: dict[str, Any], origin: str, cluster_id: str) -> tuple[dict[str, Any], dict[str, Any]]:

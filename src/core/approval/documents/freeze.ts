@@ -17,7 +17,7 @@ import {
 import { limits } from '../limits.js'
 import type { RuleKind } from './types.js'
 import { followsAny, neverWeakens, type DocumentKind } from './document-kind.js'
-import type { Glob, Ms } from '../types.js'
+import type { Glob, Hex16, Ms, Path } from '../types.js'
 
 export interface Freeze {
   readonly paths: readonly Glob[]
@@ -47,3 +47,6 @@ export const freezeRow: DocumentKind<Freeze | 'deleted'> = {
   mayFollow: followsAny,
   weakens: neverWeakens,
 }
+
+/** Where detectors write their freeze after they have blamed this change. */
+export const freezePathOf = (changeId: Hex16): Path => `/sys/freezes/detected-${changeId}`

@@ -40,6 +40,7 @@ import {
 import { checkLineage, type KeysFrom, type ProvenStanding } from './check-lineage.js'
 import { checkPeople, decodeRules } from './check-people.js'
 import type { ReceiptFile } from './decode-receipt.js'
+import { detectorActionsIn, replacementOpsIn, type DetectorAction } from './detector-writes.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { LastCheck } from './last-check.js'
 import { PastState, type EndTimes, type StageBegun, type UndoingChange } from './past-state.js'
@@ -86,6 +87,8 @@ export interface ProvenChange {
   readonly takenBack?: ProvenRollback
   /** Set if another change rolled it back. That change's receipt has the restored values. */
   readonly undoneBy?: UndoingChange
+  /** Set if detectors have written on its behalf: a freeze, or the actions of the autopilot that it set. */
+  readonly byDetectors?: readonly DetectorAction[]
 }
 
 export interface ReceiptReport {
@@ -154,6 +157,8 @@ export function checkReceipt(
     const report = makeReport([...findings, noWitnessAsked])
     return { ...report, cosignatures: proven.cosignatures, isUnwitnessed: true }
   }
+  const rules = decodeRules(receipt.rules) ?? []
+  const byDetectors = detectorActionsIn(receipt.state.records, content, rules)
   return {
     ...makeReport(findings),
     cosignatures: proven.cosignatures,
@@ -165,6 +170,7 @@ export function checkReceipt(
       ...(ratification && { emergency: { ratifiedBy: ratification.ratifiedBy } }),
       ...(rollback?.kind === 'proven' && { takenBack: rollback.rollback }),
       ...(undoing?.by && { undoneBy: undoing.by }),
+      ...(byDetectors.length > 0 && { byDetectors }),
     },
   }
 }
@@ -411,9 +417,14 @@ function followMembers(
       policy,
       findings: [{ step: 'members', verdict, found: `step ${at + 1}: ${found}` }],
     })
-    const { content, finding } = checkContent(step, cluster)
+    // The leaf of a replacement has the fields of an activation, and names the change that set the autopilot.
+    const isReplacement = step.leaf['type'] === 'replaced'
+    const leaf = isReplacement ? { ...step.leaf, type: 'activated' } : step.leaf
+    const { content, finding } = checkContent({ ...step, leaf }, cluster)
     if (content === null) return stopped('invalid', finding.found)
-    for (const op of content.body.ops) applyNodeOp(nodes, op)
+    const ops = isReplacement ? replacementOpsIn(content, nodes) : content.body.ops
+    if (ops === null) return stopped('invalid', 'no approved autopilot could make this replacement')
+    for (const op of ops) applyNodeOp(nodes, op)
     // A node that just joined may lead and sign as the log. Only the cosignatures need the previous nodes.
     const mayLead = [
       ...new Map([...before, ...nodes.values()].map((one) => [one.logKey, one])).values(),

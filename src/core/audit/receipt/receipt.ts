@@ -51,7 +51,7 @@ export interface Receipt extends ProvenActivation, ClusterDocuments {
   readonly state: StateExtract
   /** The rollback's leaf, if the change was rolled back. */
   readonly takenBack: IncludedLeaf | null
-  /** Changes of the nodes since the log began, in order, each certified by the nodes before it. */
+  /** Changes of the nodes since the log began, also by the autopilot, in order, each certified by the nodes before it. */
   readonly members: readonly ProvenActivation[]
   /** Absent if genesis alone proves the keys. Older clusters include it only on request. */
   readonly lineage?: Lineage

@@ -14,6 +14,8 @@ import {
   type Path,
   type Revision,
 } from '../../../core/approval/index.js'
+import { autopilotPath, isolatedPath } from '../../../core/approval/documents/autopilot.js'
+import { freezePathOf } from '../../../core/approval/documents/freeze.js'
 import { requiresLineage, type Lineage } from '../../../core/audit/receipt/index.js'
 import { refusal } from '../../../base/errors.js'
 import { shortId } from '../../../base/short-id.js'
@@ -31,6 +33,7 @@ import {
   revisionRowId,
   writeRowId,
   type ChangeRow,
+  type WriteRow,
 } from '../../../core/state-machine/state/records.js'
 import {
   decodeStoredRevision,
@@ -72,7 +75,7 @@ export interface ReceiptEvidence extends ActivationEvidence {
     readonly records: JsonObject
     readonly nodes: readonly Uint8Array[]
   }
-  /** The activations since genesis that changed the nodes, in log order. */
+  /** The activations and replacements since genesis that changed the nodes, in log order. */
   readonly members: readonly ActivationEvidence[]
   /** Proof of how the approvers and rules came from genesis. Null if genesis is enough, or if it was not requested. */
   readonly lineage: Lineage | null
@@ -214,6 +217,8 @@ function recordsOf(
   if (analyser !== undefined) add(`/sys/keys/${analyser}`)
   for (const group of requiredGroups(rules, 'high')) add(`/sys/groups/${group}`)
   for (const [key, row] of restoredRecords(state, change, activation)) records.set(key, row)
+  for (const row of detectorWrites(state, change, index))
+    records.set(`write/${writeRowId(row.path, row.modRevision)}`, row)
   return records
 }
 
@@ -243,6 +248,26 @@ function restoredRecords(
   return 'unlisted' in fitPaths({ written: back.written }) ? [record, ...writes] : writes
 }
 
+/** Returns what detectors have written on behalf of the change, which was activated at `index`. */
+function detectorWrites(
+  state: State,
+  { changeId, paths }: ChangeRow,
+  index: Revision,
+): readonly WriteRow[] {
+  const ofAutopilot = paths.includes(autopilotPath) ? [isolatedPath, ...nodePaths(state)] : []
+  return [freezePathOf(changeId), ...ofAutopilot]
+    .flatMap((path) => writesTo(state, path))
+    .filter((row) => row.changeId === changeId && row.modRevision > index)
+}
+
+const nodePaths = (state: State): readonly Path[] =>
+  Array.from(state.nodes.entries(), ([id]) => `/sys/nodes/${id}`)
+
+const writesTo = (state: State, path: Path): readonly WriteRow[] =>
+  state.writeIndex
+    .revisions(path)
+    .flatMap((revision) => state.writes.get(writeRowId(path, revision)) ?? [])
+
 /**
  * Returns the records that prove the path's value before `index`: the current entry, or the write of that time and the
  * one that replaced it.
@@ -265,21 +290,24 @@ function documentRecords(
 }
 
 export function memberChanges(state: State): readonly ActivationEvidence[] {
-  // Keyed by change id, because one entry may activate several changes.
-  const changes = new Map<string, ChangeRow>()
-  for (const [id] of state.nodes.entries()) {
-    const path = `/sys/nodes/${id}`
-    for (const revision of state.writeIndex.revisions(path)) {
-      // A restore wrote this revision, even if a change has the restore's id.
-      if (revision === epochStartIndex(revision)) continue
-      const { changeId = '' } = state.writes.get(writeRowId(path, revision)) ?? {}
-      const change = state.changes.get(changeId)
-      if (change !== undefined) changes.set(changeId, change)
-    }
+  // Keyed by leaf, because one step writes several nodes, and one entry may activate several changes.
+  const steps = new Map<number, ActivationEvidence>()
+  for (const { path, modRevision, changeId } of nodePaths(state).flatMap((one) =>
+    writesTo(state, one),
+  )) {
+    // A restore wrote this revision, even if a change has the restore's id.
+    const change =
+      modRevision === epochStartIndex(modRevision) ? undefined : state.changes.get(changeId)
+    const own = change && activationEvidence(state, change)
+    if (change === undefined || own === undefined) continue
+    // The leaf of the autopilot's replacement is marked at the node that it has removed.
+    const leaf =
+      state.activationOf(change)?.index === modRevision
+        ? own.leaf
+        : state.subjects.get(path.replace('/sys/nodes/', 'node/'))?.replaced
+    if (leaf !== undefined) steps.set(leaf, { ...own, leaf })
   }
-  return [...changes.values()]
-    .flatMap((change) => activationEvidence(state, change) ?? [])
-    .sort((a, b) => a.leaf - b.leaf)
+  return [...steps.values()].sort((a, b) => a.leaf - b.leaf)
 }
 
 export interface Retention {

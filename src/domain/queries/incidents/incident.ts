@@ -9,7 +9,7 @@ import {
 import { maxOf, minOf } from '../../../base/lists.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import type { Activation } from '../../../core/state-machine/events.js'
-import { freezePathOf } from '../../../core/state-machine/freezes.js'
+import { freezePathOf } from '../../../core/approval/documents/freeze.js'
 import { grantInForce, grantUntil } from '../../../core/state-machine/rollback/grant.js'
 import {
   activationRowId,
