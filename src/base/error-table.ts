@@ -244,6 +244,9 @@ const rows = {
   ASSERT_FAILED: conflict(
     'Somebody changed a path that this change relies on. Check its current value, then propose again.',
   ),
+  SECRET_MISSING: conflict(
+    'The change comes from another cluster, whose secrets are not carried. Add your own with `countersign revise CHANGE --seal PATH=FILE`.',
+  ),
   DEP_NOT_READY: conflict('A change that this one depends on is not active yet. Wait for it.'),
   CHECK_PENDING: conflict(
     'A check that the rules require has no current result. Wait for it, or see whether its service is running.',

@@ -29,11 +29,6 @@ export function replacementIn(comment: string): string | undefined {
   return /^Replaced by change ([0-9a-f]{32})\.$/.exec(comment)?.[1]
 }
 
-/** A courier's comment on a withdrawal that people have not decided, so that the change may come again. */
-export const replacedAtOrigin = 'Replaced in the followed cluster'
-
-export const isReplacedAtOrigin = (comment: string): boolean => comment.includes(replacedAtOrigin)
-
 /** Prefix of the reason of a change that the gate proposes after an objection. */
 export const askedAgain = 'Asked again.'
 

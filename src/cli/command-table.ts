@@ -259,13 +259,21 @@ const operating: CommandRows = {
   },
   federate: {
     summary: 'propose changes that are active in other clusters, with proof',
-    examples: ['federate eu=../eu/.countersign --as courier --yes'],
+    examples: ['federate --dir courier --yes'],
     learnsNodes: 'meanwhile',
     load: () => import('./federation/federate.js'),
   },
   federation: {
     summary: 'set up and inspect federation with other clusters',
     commands: {
+      follow: {
+        summary: 'propose all that this cluster needs to follow another one',
+        examples: [
+          'federation follow INVITATION --as alice --carry /prod/shop/ --except /prod/shop/DB_URL --after 24h',
+          'federation follow eu --as alice',
+        ],
+        load: () => import('./federation/federation-follow.js'),
+      },
       describe: {
         summary: 'print the document that another cluster needs to follow this one',
         examples: [
@@ -276,7 +284,7 @@ const operating: CommandRows = {
       },
       status: {
         summary: 'show the state of each change in other clusters and in this one',
-        examples: ['federation status eu=../eu/.countersign'],
+        examples: ['federation status --dir courier'],
         load: () => import('./federation/federation-status.js'),
       },
     },

@@ -362,7 +362,7 @@ export function createSession(
 }
 
 /** The environment is not spread, because its getters must stay lazy. */
-function following(route: Route, environment: CliEnvironment): CliEnvironment {
+export function following(route: Route, environment: CliEnvironment): CliEnvironment {
   const connect: CliEnvironment['connect'] = (how) =>
     environment.connect({ via: route.via, ...how })
   const fields = Object.getOwnPropertyDescriptors(environment)

@@ -91,6 +91,17 @@ edge:
     requests: { cpu: 100m, memory: 256Mi }
     limits: { memory: 1Gi }
 
+# Needs the Secrets RELEASE-courier and RELEASE-courier-NAME: docs/operating/federation.md#keep-the-courier-running.
+courier:
+  enabled: false
+  # Its id in this cluster.
+  as: courier
+  # The name of each followed cluster, with the courier's id there. That is empty for a public one.
+  follows: {}
+  resources:
+    requests: { cpu: 50m, memory: 128Mi }
+    limits: { memory: 1Gi }
+
 # The admission webhook, in the namespace RELEASE-admission: docs/operating/kubernetes-admission.md#install.
 admission:
   enabled: false

@@ -149,7 +149,7 @@ var (
 				func(rollback object) bool { return (rollback.text("plan") == "ops") == rollback.has("ops") },
 			),
 			"rationaleDigest?": hex32,
-			"origin?":          record(fields{"from": id, "changeId": hex16, "contentDigest": hex32, "stood": duration, "proofDigest": hex32}),
+			"origin?":          originForm,
 			"ticket?":          ticket,
 			"standing?":        id,
 			"lasts?":           lifetime,
@@ -205,6 +205,18 @@ func reachesAll(holder object) bool {
 	}
 	return len(stages) == 0 || stages[len(stages)-1].number("share") == 100 && rises(shares)
 }
+
+var (
+	requestSummary = record(fields{"total": positive, "errors": count, "typicalMs?": count})
+	originReport   = record(fields{
+		"replicas?": record(fields{"reached": count, "applied": count, "failed": count}),
+		"requests?": requestSummary, "requestsBefore?": requestSummary, "leftOut?": setOf(path, 1, 16, ""),
+	})
+	originForm = record(fields{
+		"from": id, "changeId": hex16, "contentDigest": hex32, "stood": duration, "proofDigest": hex32,
+		"secrets?": setOf(path, 1, 256, ""), "report?": originReport,
+	})
+)
 
 func originFits(proposal object) bool {
 	return !proposal.has("origin") || oneOf("config", "rollback")(proposal["kind"]) &&

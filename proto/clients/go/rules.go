@@ -41,7 +41,7 @@ func matchesAny(rule object, paths []string) bool {
 }
 
 // boundBy returns the rule without its note. For a change from another cluster, the first fitting line of
-// origins replaces need.
+// origins replaces need, unless secrets are added to it here.
 func boundBy(rule, origin object) map[string]any {
 	bound := map[string]any{}
 	for field, value := range rule {
@@ -49,7 +49,7 @@ func boundBy(rule, origin object) map[string]any {
 	}
 	delete(bound, "note")
 	for _, line := range rule.objects("origins") {
-		if line.agrees(origin, "from") && durationMs(line.text("stood")) <= durationMs(origin.text("stood")) {
+		if !origin.has("secrets") && line.agrees(origin, "from") && durationMs(line.text("stood")) <= durationMs(origin.text("stood")) {
 			bound["need"], bound["origins"] = line["need"], []any{map[string]any(line)}
 			break
 		}

@@ -3,12 +3,14 @@ import { isOpen, replacedBy } from '../../core/approval/index.js'
 import { nextRevisionOf, requestOf } from '../../client/api/index.js'
 import { addChangeOptions, readRequest, type ChangeOptions } from './change-options.js'
 import {
+  composeChange,
   composeRoutine,
   earlierTierOf,
   findChangeId,
   isReplaceable,
   mergeRequests,
   readChange,
+  withLocalSecrets,
   type ChangeRequest,
   type ComposedChange,
 } from '../../client/changes/index.js'
@@ -51,13 +53,15 @@ export function define(command: Command, open: OpenSession): void {
         }
         checkCodes([found], options.code ?? [])
         const replaces = replacedBy(opened.body)
+        const imported = withLocalSecrets(change, opened, requested.ops)
         const merged = {
           ...(replaces !== undefined && (await isReplaceable(client, replaces)) && { replaces }),
-          ...mergeRequests(requestOf(opened, requested.ops.length > 0), requested),
+          ...mergeRequests(requestOf(opened, requested.ops.length > 0 && !imported), requested),
+          ...imported,
           ...earlierTierOf(change),
           ...(change.kind === 'emergency' && { emergency: true as const }),
         }
-        const composed = await composeRoutine(
+        const composed = await (imported ? composeChange : composeRoutine)(
           client,
           options.auto === true ? { ...merged, activate: 'auto' } : merged,
           author,
@@ -78,5 +82,7 @@ the operations stay and are based on the current values. Title, reason, ticket
 and the rest stay unless you give new ones. Stages are extended to what the rules
 require for the change's risk. --for ever removes the end of a temporary change.
 Only the change's authors can revise it. Others use \`countersign propose --like\`.
+If a change from another cluster waits for a secret, anybody who may propose it
+can add that with --seal. Its other operations stay.
 Approvals do not carry over: everybody must approve the new revision.
 --fingerprint makes sure that you revise the revision that you have read.`

@@ -2,11 +2,17 @@ import type { Command } from 'commander'
 import { pause } from '../../base/backoff.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
+import type { AsyncSigner } from '../../core/signing/index.js'
 import { plainWords } from '../../domain/wording/review/index.js'
 import type { OpenSession } from '../command-module.js'
+import { connectTo } from '../join/cluster-files.js'
+import { acknowledge } from '../join/member.js'
+import { entryAt } from '../join/wait.js'
 import { escapeLine } from '../terminal-text.js'
 import {
+  explainRest,
   findOutdated,
   readFollowed,
   survey,
@@ -30,12 +36,13 @@ const newest = { limit: 200 }
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<cluster...>', routeHelp)
+    .argument('[cluster...]', routeHelp)
     .option('--once', 'check for changes once, then exit; fail if one could not be brought')
     .addHelpText('after', remarks)
     .action(async (texts: readonly string[], { once }: { readonly once?: true }) => {
       const session = open()
       const { person, signer } = await session.signer()
+      await acknowledgeIfNew(session, person, signer)
       const routes = await openRoutes(session, texts)
       if (session.options.yes !== true) {
         for (const route of routes)
@@ -63,12 +70,36 @@ export function define(command: Command, open: OpenSession): void {
 
 const remarks = `
 Run it next to this cluster. It polls the other clusters; they never connect to
-this one. The folder of another cluster needs its cluster.json, genesis.json and
-ca.pem, and no keys. It keeps no state: you can restart it or run several.
+this one. \`federation follow\` makes the folder for its --dir.
+It keeps no state: you can restart it or run several.
 It can sign as a service whose key has the use "propose". Such a key can propose
 only verified changes (docs/operating/federation.md).
 With --json each event is one line. result.event is brought, noted, outdated,
 refused or unreachable.`
+
+/** `federation follow` only proposes the courier's key, which counts once it has signed something. */
+async function acknowledgeIfNew(
+  session: Session,
+  person: string,
+  signer: AsyncSigner,
+): Promise<void> {
+  const cluster = await session.cluster()
+  const client = await connectTo(session, cluster)
+  try {
+    const entry = await entryAt(client, `/sys/keys/${signer.keyId}`)
+    if (entry === undefined) {
+      throw failure(
+        'UNKNOWN_KEY',
+        `The key of ${person} is not registered.`,
+        'Have the changes of `countersign federation follow` approved first.',
+      )
+    }
+    if (entry.key?.state === 'pending')
+      await acknowledge(session, client, cluster, { person, signers: [signer] })
+  } finally {
+    client.close()
+  }
+}
 
 /**
  * Describes which changes will be imported. Later changes are signed without another prompt, under the federation
@@ -77,8 +108,8 @@ refused or unreachable.`
 function carriedLines(name: string, { cluster }: Followed): readonly string[] {
   const { carry, after } = cluster
   return carry.map(
-    ({ from, to }) =>
-      `${escapeLine(name)}: changes under ${escapeLine(from)}, proposed here under ${escapeLine(to)} after ${after}`,
+    ({ from, to, except }) =>
+      `${escapeLine(name)}: changes under ${escapeLine(from)}, proposed here under ${escapeLine(to)} after ${after}${except ? `, except ${escapeLine(except.join(', '))}` : ''}`,
   )
 }
 
@@ -97,8 +128,12 @@ function importerOf({ environment, output }: Session, route: Route, author: Omit
       for (const note of await findOutdated(route, followed))
         warn(note, { event: 'outdated', note })
       const isAll = environment.wallMs() >= lookAtAllMs
-      for (const one of await survey(route, followed, isAll ? {} : newest))
-        await bring(followed, one)
+      for (let isMoving = true; isMoving;) {
+        const all = await survey(route, followed, isAll ? {} : newest)
+        let hasBrought = false
+        for (const one of all) hasBrought = (await bring(followed, one)) || hasBrought
+        isMoving = hasBrought && all.some(({ isBehind }) => isBehind)
+      }
       if (isAll) lookAtAllMs = environment.wallMs() + retryAfterMs
       if (reported.delete(route.name)) output.note(`${route.name} is reachable again`)
     } catch (thrown) {
@@ -110,29 +145,32 @@ function importerOf({ environment, output }: Session, route: Route, author: Omit
     return exitCode
   }
 
-  async function bring(followed: Followed, surveyed: Surveyed): Promise<void> {
+  /** Returns true if it has taken a step. */
+  async function bring(followed: Followed, surveyed: Surveyed): Promise<boolean> {
     const there = surveyed.there.changeId
-    const { next, dueAt = 0, note, lacking, isReplaced } = surveyed
+    const { next, dueAt = 0, lacking, isReplaced } = surveyed
+    const note = surveyed.here.lackedSecrets?.length ? explainRest(surveyed) : surveyed.note
     const subject = `${cluster} ${shortId(there)}`
     if (isReplaced && lacking.length > 0) {
-      const message = `It was ${note ?? ''}. Set the rest here by hand: ${lacking.join(', ')}.`
+      const message = `It was ${surveyed.note ?? ''}. Set the rest here by hand: ${lacking.join(', ')}.`
       fail(subject, new CountersignError('ORIGIN_STALE', message), { event: 'refused', there })
     } else if (note !== undefined) warn(`${subject}: ${note}`, { event: 'noted', there, note })
 
     const nowMs = environment.wallMs()
     // A new document may fix what has failed under the old one.
     const step = `${followed.modRevision} ${there} ${next}`
-    if (next === 'none' || nowMs < Math.max(dueAt, retryAt.get(step) ?? 0)) return
+    if (next === 'none' || nowMs < Math.max(dueAt, retryAt.get(step) ?? 0)) return false
     // Back off after a failure: a receipt is costly for the other cluster, and most failures are permanent.
     retryAt.set(step, nowMs + retryAfterMs)
     try {
       const here = await takeStep(route, followed, surveyed, { ...author, nowMs })
-      if (here === undefined) return
+      if (here === undefined) return false
       retryAt.delete(step)
       const { changeId, state, kind, title } = here
       output.result({ event: 'brought', cluster, there, changeId, kind, state }, () => [
         `${subject} -> ${shortId(changeId)}  ${state}  ${escapeLine(title)}`,
       ])
+      return true
     } catch (thrown) {
       const error = CountersignError.from(thrown)
       if (errorTable[error.code].retryable) retryAt.delete(step)
@@ -143,6 +181,7 @@ function importerOf({ environment, output }: Session, route: Route, author: Omit
       } else if (next !== 'propose' || lacking.length > 0) {
         fail(subject, error, { event: 'refused', there })
       }
+      return false
     }
   }
 

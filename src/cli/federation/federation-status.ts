@@ -3,37 +3,46 @@ import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
+import { readGovernance } from '../../client/changes/governed-documents.js'
 import type { OpenSession } from '../command-module.js'
+import type { Session } from '../session.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { openRoutes, routeHelp } from './routes.js'
 import {
+  explainChange,
   findOutdated,
   readFollowed,
   survey,
   type Route,
   type Surveyed,
+  type Viewer,
 } from '../../tasks/federation/index.js'
 import { failureJson } from '../output.js'
 import { stateText } from '../present/state.js'
 import { distanceText } from '../../base/time-text.js'
 
+interface Explained extends Surveyed {
+  readonly why: string | undefined
+}
+
 interface Answer {
   readonly name: string
-  readonly changes: readonly Surveyed[]
+  readonly changes: readonly Explained[]
   readonly outdated?: readonly string[]
   readonly error?: CountersignError
 }
 
 export function define(command: Command, open: OpenSession): void {
-  command.argument('<cluster...>', routeHelp).action(async (texts: readonly string[]) => {
+  command.argument('[cluster...]', routeHelp).action(async (texts: readonly string[]) => {
     const session = open()
     const { output } = session
+    const viewer = await viewerOf(session)
     const routes = await openRoutes(session, texts)
-    const answers = await Promise.all(routes.map(answerOf))
+    const answers = await Promise.all(routes.map((route) => answerOf(route, viewer)))
     for (const { there } of routes) there.close()
-    output.result({ clusters: answers.map(answerJson) }, () =>
-      table(
+    output.result({ clusters: answers.map(answerJson) }, () => [
+      ...table(
         ['CLUSTER', 'CHANGE', 'THERE', 'HERE', 'PROPOSAL', 'ROLLBACK', 'TITLE'],
         answers.flatMap((answer) =>
           answer.changes.map((one) => [
@@ -43,11 +52,13 @@ export function define(command: Command, open: OpenSession): void {
             hereText(one, session.environment.wallMs(), output.style),
             one.here.last?.changeId.slice(0, 8) ?? '-',
             one.back.last?.changeId.slice(0, 8) ?? '-',
-            escapeLine(titleText(one)),
+            escapeLine(one.there.title),
           ]),
         ),
       ),
-    )
+      ...whyLines(answers),
+    ])
+    output.note('Only changes that became active there since a prefix is followed are listed.')
     for (const { name, outdated, error } of answers) {
       for (const note of outdated ?? []) output.warn(escapeLine(note))
       if (error === undefined) continue
@@ -57,19 +68,35 @@ export function define(command: Command, open: OpenSession): void {
   })
 }
 
-async function answerOf(route: Route): Promise<Answer> {
+/** A person's key is not used for previews, because the nodes would answer for that person and not for a courier. */
+async function viewerOf(session: Session): Promise<Viewer> {
+  const governance = await readGovernance(await session.client(), (await session.cluster()).genesis)
+  const isService = governance.governed.person(session.person() ?? '')?.kind === 'service'
+  const courier = isService ? await session.signer() : undefined
+  return { nowMs: session.environment.wallMs(), governance, courier }
+}
+
+async function answerOf(route: Route, viewer: Viewer): Promise<Answer> {
   const { name } = route
   try {
     const followed = await readFollowed(route)
     const outdated = await findOutdated(route, followed)
-    return { name, outdated, changes: await survey(route, followed) }
+    const changes: Explained[] = []
+    for (const one of await survey(route, followed))
+      changes.push({ ...one, why: await explainChange(route, followed, one, viewer) })
+    return { name, outdated, changes }
   } catch (thrown) {
     return { name, changes: [], error: CountersignError.from(thrown) }
   }
 }
 
-function titleText({ there: { title }, note }: Surveyed): string {
-  return note === undefined ? title : `(${note}) ${title}`
+function whyLines(answers: readonly Answer[]): readonly string[] {
+  const lines = answers.flatMap(({ name, changes }) =>
+    changes.flatMap(({ there, why }) =>
+      why === undefined ? [] : escapeLine(`${name} ${shortId(there.changeId)}: ${why}`),
+    ),
+  )
+  return lines.length === 0 ? [] : ['', ...lines]
 }
 
 function hereText({ here, dueAt }: Surveyed, nowMs: number, style: Style): string {
@@ -82,13 +109,14 @@ function answerJson({ name, changes, outdated, error }: Answer): object {
   return {
     name,
     outdated,
-    changes: changes.map(({ there, here, back, next, dueAt, note, lacking }) => ({
+    changes: changes.map(({ there, here, back, next, dueAt, note, why, lacking }) => ({
       there: shortJson(there),
       ...(here.last && { here: shortJson(here.last) }),
       ...(back.last && { takenBackBy: shortJson(back.last) }),
       next,
       dueAt,
       note,
+      why,
       lacking,
     })),
   }

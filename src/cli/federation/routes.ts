@@ -1,13 +1,21 @@
+import { existsSync, readdirSync } from 'node:fs'
 import path from 'node:path'
 import { readClusterDirectory, type ClusterDirectory, type ReadAs } from '../../client/api/index.js'
 import { usage } from '../../base/failures.js'
+import { hasCluster } from '../known-clusters.js'
 import { peopleWithKeys, readSigner } from '../local-files.js'
 import { rememberedVia } from '../route.js'
 import type { Session } from '../session.js'
 import type { Route } from '../../tasks/federation/index.js'
 
 export const routeHelp =
-  'NAME=FOLDER: its name under /sys/federation/, and the folder with its public files'
+  'NAME=FOLDER: its name under /sys/federation/, and the folder with its public files (default: those that `federation follow` has put into the folder)'
+
+const followedName = 'followed'
+
+/** Where a courier's folder has the files of a followed cluster. */
+export const followedFolder = (folder: string, name: string): string =>
+  path.join(folder, followedName, name)
 
 /** Connects to the followed clusters. `eu=../eu/.countersign` names a federation document and a cluster folder. */
 export async function openRoutes(
@@ -17,7 +25,7 @@ export async function openRoutes(
   const here = await session.client()
   const { clusterId } = await session.cluster()
   return Promise.all(
-    texts.map(async (text) => {
+    (texts.length > 0 ? texts : routesIn(session.directory)).map(async (text) => {
       const at = text.indexOf('=')
       if (at < 1)
         throw usage(
@@ -37,8 +45,20 @@ export async function openRoutes(
   )
 }
 
+function routesIn(folder: string): readonly string[] {
+  const parent = path.join(folder, followedName)
+  const names = (existsSync(parent) ? readdirSync(parent) : []).filter((name) =>
+    hasCluster(followedFolder(folder, name)),
+  )
+  if (names.length > 0) return names.sort().map((name) => `${name}=${followedFolder(folder, name)}`)
+  throw usage(
+    'No cluster to follow is named.',
+    "Give --dir the courier's folder from `countersign federation follow`, or name one as NAME=FOLDER.",
+  )
+}
+
 /** The courier has joined a private cluster in that folder, so its key is there. */
-async function onlyKeyIn(
+export async function onlyKeyIn(
   { environment }: Session,
   { directory, clusterId }: ClusterDirectory,
 ): Promise<ReadAs | undefined> {

@@ -274,7 +274,7 @@ async function ownKeyIn(
   )
 }
 
-async function acknowledge(
+export async function acknowledge(
   { output }: Session,
   client: CountersignClient,
   { clusterId, name }: ClusterDirectory,

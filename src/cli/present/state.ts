@@ -8,6 +8,7 @@ import type { Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import { isText } from '../../base/refusals/read-texts.js'
 import { shortId } from '../../base/short-id.js'
+import { listOf, textOf } from '../../base/unknown-json.js'
 import {
   checkAdvice,
   groupApprovals,
@@ -28,7 +29,7 @@ import {
 import { compareCodeUnits } from '../../core/signing/index.js'
 import type { ChangeView, Explanation, ReviewSummary } from '../../domain/queries/index.js'
 import type { Detail } from '../output.js'
-import { escapeLine, flatLines, type Style } from '../terminal-text.js'
+import { escapeLine, flatLines, shellWord, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { checkLines } from './checks.js'
 
@@ -201,6 +202,16 @@ function obstacleLines(change: ChangeView, obstacle: Refusal, { nowMs }: Options
         ? `  Change ${id} is ${escapeLine(state)}. See: countersign show ${id}`
         : `  Change ${id} is ${escapeLine(state)}, so this one can never take effect. Propose a new one, and withdraw this: countersign withdraw ${shortId(change.changeId)}`
     })
+  }
+  if (code === 'SECRET_MISSING') {
+    const options = listOf(details?.['paths']).map(
+      (path) => `--seal ${shellWord(`${textOf(path)}=FILE`)}`,
+    )
+    return [
+      escapeLine(
+        `  Add it before anybody approves: countersign revise ${shortId(change.changeId)} ${options.join(' ')}`,
+      ),
+    ]
   }
   if (change.standing !== undefined && standingCodes.has(code)) {
     return [

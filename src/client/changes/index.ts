@@ -108,6 +108,8 @@ export {
   type TemporaryValue,
 } from './temporary-values.js'
 export { copyAsEmergency, isMidRollout, mayRepeatValues, titleOfHurry } from './emergency-copy.js'
+export { exactOps, withLocalSecrets } from './imported.js'
+export { quotableReason } from './promoted-reasons.js'
 export { lookUpDerivedId } from './derived-id.js'
 export type { AuthorAccess, Warn } from './author-access.js'
 export { explainUnsatisfiable, type Requesters } from './requesters.js'

@@ -16,6 +16,12 @@ const quotedMax = 20
 /** A longer reason is shortened, so that the reasons cannot make the change too large. */
 const wholeLengthMax = 8192
 
+/** Returns a reason as another change repeats it. Its marks of false alarms name the paths of the source, so they go. */
+export function quotableReason(rationale: string | undefined): string {
+  const text = withoutFalseAlarms(rationale) ?? ''
+  return text.length > wholeLengthMax ? reasonLine(text) : text
+}
+
 interface Quoted {
   /** Absent unless the change is quoted. */
   readonly title?: string
@@ -64,8 +70,7 @@ export async function quoteSources(
     )
     if (!parts.every((targets) => mayQuote(restrictions, change.paths, targets)))
       return { text: link, notSecret, ...lasting }
-    const rationale = withoutFalseAlarms(opened.rationale) ?? ''
-    const reason = rationale.length > wholeLengthMax ? reasonLine(rationale) : rationale
+    const reason = quotableReason(opened.rationale)
     return {
       title,
       notSecret,

@@ -53,7 +53,13 @@ export { isWeakening, overlay } from './documents/transition.js'
 // Governed documents.
 export { decodePolicy } from './documents/policy.js'
 export { service } from './documents/service.js'
-export { federationPath, followedSince } from './documents/federation.js'
+export {
+  couriersGroup,
+  federationPath,
+  findLackedSecrets,
+  followedSince,
+  pathHere,
+} from './documents/federation.js'
 export { schemaDocument, findSchemaFaults } from './schemas/check-schema.js'
 export type { StoredFile } from './schemas/file-tree.js'
 export { validateAgainst, type SchemaFault, type SchemaReport } from './schemas/check-value.js'
@@ -117,8 +123,8 @@ export {
   stagingRules,
 } from './rules/required-plan.js'
 export type { UnitRecord } from './unit-record.js'
+export { isExcepted } from './documents/promote.js'
 export {
-  isExcepted,
   promotionsFrom,
   requiredPromotions,
   type Promotion,

@@ -268,6 +268,10 @@ export const limits = {
   federatedPeopleMax: 64,
   /** `carry` of another cluster. */
   federatedPrefixesMax: 32,
+  /** Paths that a change from another cluster names as left out. Unlisted. */
+  originLeftOutMax: 16,
+  /** Authors of a change from another cluster who are barred from approving it. Unlisted. */
+  originAuthorsMax: 64,
   /** `origins` of a rule. */
   ruleOriginsMax: 8,
   /** Globs of a freeze. */

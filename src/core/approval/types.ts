@@ -139,6 +139,26 @@ export interface Origin {
   /** The change has been active there for at least this long. */
   readonly stood: Duration
   readonly proofDigest: Hex32
+  /** The local paths of its secrets, sorted. It waits until a human has added a sealed value for each (feature level 19). */
+  readonly secrets?: readonly Path[]
+  readonly report?: OriginReport
+}
+
+/** What the courier has seen in the other cluster. It is shown to approvers, and nothing proves it (feature level 19). */
+export interface OriginReport {
+  readonly replicas?: UnitCounts
+  /** The requests of the replicas with the change, and of the same replicas before they took it. */
+  readonly requests?: RequestSummary
+  readonly requestsBefore?: RequestSummary
+  /** The first of its paths there that are not carried, sorted. */
+  readonly leftOut?: readonly Path[]
+}
+
+export interface RequestSummary {
+  readonly total: number
+  readonly errors: number
+  /** A typical request took up to this long. Absent if the program does not time its requests. */
+  readonly typicalMs?: number
 }
 
 export type DecisionWord = 'approve' | 'reject' | 'revoke' | 'ratify'

@@ -18,6 +18,7 @@ import { evaluateApprovals, missingApprovalsText, riskDeadline } from './counted
 import { dependencyObstacle } from './dependencies.js'
 import { checkInnerLayouts } from './check-inner-layouts.js'
 import { checkEmergencyReach } from './emergency-reach.js'
+import { secretsObstacle } from './federation/local-secrets.js'
 import { checkFiles } from './files/check-files.js'
 import { freezeObstacle } from './freezes.js'
 import { promotedAt, promotionObstacle } from './promotion/obstacle.js'
@@ -57,6 +58,7 @@ export function firstOwnObstacle(context: ReadContext, change: ChangeRow): Refus
       promotionObstacle(context, change))
   return (
     waits ??
+    secretsObstacle(context, change) ??
     deadlineObstacle(context, change) ??
     approvalObstacle(context, change) ??
     useObstacle(context, change) ??
@@ -98,6 +100,7 @@ export function allObstacles(context: ReadContext, change: ChangeRow): readonly 
     baseObstacle,
     afterStateObstacle,
     ticketObstacle,
+    secretsObstacle,
     stagesObstacle,
     promotionObstacle,
     failedCheckObstacle,

@@ -2,7 +2,7 @@
  * Decides who may act on a change. Revising and withdrawing void its approvals, so the right to do either amounts to a
  * veto.
  */
-import { predates } from '../approval/bodies/features.js'
+import { hasFeature, predates } from '../approval/bodies/features.js'
 import type { Person } from '../approval/documents/types.js'
 import { isMember } from '../approval/governed.js'
 import { checkAuthorByRules, pathsOutOfScope } from '../approval/rules/author.js'
@@ -62,11 +62,15 @@ export function checkActivator(
   return refusal('NOT_IN_GROUP', message, { groups })
 }
 
-/** An agent stays among the authors when its sponsor takes the change over, but loses control of it. */
+/**
+ * An agent stays among the authors when its sponsor takes the change over, but loses control of it. A courier keeps it,
+ * because it must withdraw what the other cluster rolls back.
+ */
 function isOwner(context: ReadContext, change: ChangeRow, id: Id): boolean {
-  return isHuman(context.state.governance.person(id))
-    ? authorSetNow(context, change).has(id)
-    : change.author === id
+  const { governance } = context.state
+  const person = governance.person(id)
+  const isCourier = person?.kind === 'service' && hasFeature(governance, 'wholeImports')
+  return isHuman(person) || isCourier ? authorSetNow(context, change).has(id) : change.author === id
 }
 
 function whyNotOwner(context: ReadContext, change: ChangeRow, id: Id): string | null {

@@ -31,6 +31,7 @@ import { checkFiles, checkPlannedFiles } from './files/check-files.js'
 import { checkAuthor, checkReachable } from './counted-approvals.js'
 import { checkEmergencyReach } from './emergency-reach.js'
 import { checkForeignProof, type OriginCheck } from './federation/check-proven.js'
+import { suppliesSecrets } from './federation/local-secrets.js'
 import { checkBase } from './guard.js'
 import { closingDetails } from './lifecycle.js'
 import { checkOpenBytes, largeBytesOf } from './open-bytes.js'
@@ -152,7 +153,9 @@ function checkRevision(
   if (!isOpen(before)) {
     return refusal('NOT_OPEN', machineText.inState({ id: changeId, state }), closingDetails(before))
   }
-  const notOwner = checkReviser(context, before, body.person)
+  const notOwner = suppliesSecrets(context, before, body)
+    ? null
+    : checkReviser(context, before, body.person)
   if (notOwner !== null) return notOwner
   if (body.revision !== revision + 1) {
     return refusal(

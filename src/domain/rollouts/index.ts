@@ -2,7 +2,12 @@
 export type * from './types.js'
 export type * from './requests/types.js'
 export { usualRequestsMin } from './requests/change-requests.js'
-export { blamedRequestsText, errorShareText, requestCountsText } from './requests/explain.js'
+export {
+  blamedRequestsText,
+  errorShareText,
+  requestCountsText,
+  requestSummaryText,
+} from './requests/explain.js'
 export { forecastErrorRate, msUntilNoticed } from './requests/forecast.js'
 export { HarmTests } from './requests/harm-tests.js'
 export { intervalMs, ReplicaTraffic, warmUpMs } from './requests/replica-traffic.js'

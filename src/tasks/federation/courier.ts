@@ -5,35 +5,38 @@
 import {
   durationText,
   federationPath,
+  hasFeature,
+  limits,
+  pathHere,
   type FederatedCluster,
-  type Op,
   type Origin,
+  type OriginReport,
+  type ProposeBody,
+  type RequestSummary,
 } from '../../core/approval/index.js'
-import { replacedAtOrigin } from '../../base/stored-marks.js'
 import {
   composeAction,
-  composePropose,
+  composeProposal,
   featureLevelMax,
   openRevision,
   readCurrent,
+  readLevel,
   requestOfInverse,
   signAsync,
   titleOf,
-  type ProposedOp,
+  type Composed,
+  type ProposalRequest,
   type ProposeInput,
 } from '../../client/api/index.js'
+import { exactOps, previewMessage, quotableReason, tierIn } from '../../client/changes/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
-import {
-  carriedOps,
-  checkOrigin,
-  pathHere,
-  type ProvenOrigin,
-} from '../../core/state-machine/index.js'
+import { maxOf } from '../../base/lists.js'
+import { carriedOps, checkOrigin, type ProvenOrigin } from '../../core/state-machine/index.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
 import { falseAlarmsIn, withFalseAlarms } from '../../domain/risk/index.js'
 import { decodeReceiptFile, excerptOf, renderExcerpt } from '../../core/audit/receipt/index.js'
-import { decodePersonKey, detachedDigest, type AsyncSigner } from '../../core/signing/index.js'
+import { decodePersonKey, type AsyncSigner } from '../../core/signing/index.js'
 import { readSigners, type Followed, type Route } from './followed.js'
 import type { Surveyed } from './survey.js'
 
@@ -46,8 +49,8 @@ export interface Author {
 interface VerifiedOrigin {
   readonly proven: ProvenOrigin
   readonly origin: NonNullable<ProposeInput['origin']>
-  /** The detached values that the original change wrote, keyed by digest. */
-  readonly parts: ReadonlyMap<string, Uint8Array>
+  /** The detached values that the original change wrote. */
+  readonly parts: readonly Uint8Array[]
 }
 
 /**
@@ -60,43 +63,70 @@ export async function takeStep(
   surveyed: Surveyed,
   author: Author,
 ): Promise<ChangeSummary | undefined> {
-  const { here, name, clusterId } = route
-  const { next, there } = surveyed
+  const { here, clusterId } = route
   const { person, signer } = author
-  const own = { clusterId, person, keyId: signer.keyId, notAfter: await here.notAfter() }
-  if (next === 'withdraw') {
+  if (surveyed.next === 'withdraw') {
     const { changeId = '', contentDigest = '' } = surveyed.here.last ?? {}
     const { value: change } = await here.getChange(changeId, { asker: person })
-    const comment = surveyed.isReplaced ? replacedAtOrigin : `Rolled back in ${name}`
-    const about = { ...own, change, contentDigest, comment }
+    const own = { clusterId, person, keyId: signer.keyId, notAfter: await here.notAfter() }
+    const about = { ...own, change, contentDigest, comment: withdrawalComment(route, surveyed) }
     await here.withdraw(await signAsync(composeAction({ ...about, action: 'withdraw' }), signer))
     return (await here.getChange(changeId)).value
   }
-  const verified = await fetchOrigin(route, followed, surveyed, author.nowMs)
+  const request = await requestOfStep(route, followed, surveyed, author.nowMs)
+  if (request === undefined) return undefined
+  const message = await composeAccepted(route, surveyed, request, author)
+  await here.propose(await signAsync(message, signer))
+  return (await here.getChange(message.body.changeId)).value
+}
+
+function withdrawalComment({ name }: Route, { there, here, note }: Surveyed): string {
+  if (there.state !== 'ACTIVE') return `Rolled back in ${name}`
+  const why = here.isStranded === true ? 'a change that it depends on has ended here' : note
+  return `Held back from ${name}: ${why ?? ''}`
+}
+
+/** Returns the change that a step proposes, with its verified proof. Undefined if there is nothing to write. */
+export async function requestOfStep(
+  route: Route,
+  followed: Followed,
+  surveyed: Surveyed,
+  nowMs: number,
+): Promise<ProposalRequest | undefined> {
+  const verified = await fetchOrigin(route, followed, surveyed, nowMs)
   const change =
-    next === 'propose'
-      ? await carried(route, followed.cluster, verified)
+    surveyed.next === 'propose'
+      ? await carried(route, followed.cluster, surveyed, verified)
       : await inverse(surveyed, route)
   if (change.ops.length === 0) return undefined
-  const { nextId: changeId } = next === 'propose' ? surveyed.here : surveyed.back
-  const asserts = [{ path: federationPath(name), modRevision: followed.modRevision }]
-  const source = surveyed.note === undefined ? name : `${name} (${surveyed.note})`
-  const message = composePropose({
-    ...own,
-    ...change,
-    changeId,
-    asserts,
+  return {
     origin: verified.origin,
+    ...change,
+    asserts: [{ path: federationPath(route.name), modRevision: followed.modRevision }],
     // A local rule may require a ticket, and the courier has none but that of the original change.
     ...definedFields({ ticket: verified.proven.body.ticket }),
-    title: titleOf({ reason: change.title ?? `${source}: ${there.title}` }) ?? name,
+  }
+}
+
+/** Adds the stages of the local rules. It previews the result, because a refusal would be recorded at every attempt. */
+export async function composeAccepted(
+  { here, clusterId }: Route,
+  surveyed: Surveyed,
+  request: ProposalRequest,
+  { person, signer }: Omit<Author, 'nowMs'>,
+): Promise<Composed<ProposeBody>> {
+  const preview = (draft: Composed<ProposeBody>) => previewMessage(here, draft, signer)
+  const { message } = await composeProposal(here, request, {
+    clusterId,
+    person,
+    keyId: signer.keyId,
+    changeId: (surveyed.next === 'propose' ? surveyed.here : surveyed.back).nextId,
+    rate: async (draft) => tierIn((await preview(draft)).risk),
+    isAccepted: async (draft) => (await preview(draft)).result.kind === 'accepted',
   })
-  const signed = await signAsync(message, signer)
-  // Preview first, because a refused proposal would be recorded in the log at every attempt.
-  const { result } = (await here.preview(signed)).value
+  const { result } = await preview(message)
   if (result.kind === 'refused') throw CountersignError.fromRefusal(result.refusal)
-  await here.propose(signed)
-  return (await here.getChange(changeId)).value
+  return message
 }
 
 /** Fetches the proof of origin and verifies it as the local nodes will, so that a bad one is never sent. */
@@ -127,57 +157,88 @@ async function fetchOrigin(
   return {
     proven,
     origin: { ...named, stood: durationText(stoodMs), proof: renderExcerpt(proof) },
-    parts: new Map(receipt.parts.map((part) => [detachedDigest(part), part])),
+    parts: receipt.parts,
   }
 }
 
 const pathsOf = (ops: readonly { readonly path: string }[]): string[] => ops.map(({ path }) => path)
 
-type Carried = Pick<ProposeInput, 'ops' | 'base' | 'kind' | 'target' | 'rationale'> & {
-  readonly title?: string
-}
-
 async function carried(
-  { here, there, sourceId }: Route,
+  route: Route,
   cluster: FederatedCluster,
-  { proven, parts }: VerifiedOrigin,
-): Promise<Carried> {
-  const ops = carriedOps(proven.body.ops, cluster)
-  const { base } = await readCurrent(here, pathsOf(ops))
-  const isHere = new Set(base.flatMap(({ path, modRevision }) => (modRevision > 0 ? [path] : [])))
+  { there, note, adoption, dependsOn = [] }: Surveyed,
+  { proven, parts, origin }: VerifiedOrigin,
+): Promise<ProposalRequest> {
+  const { here, name } = route
+  const all = carriedOps(proven.body.ops, cluster)
+  const secrets = pathsOf(all.filter((op) => 'sealed' in op))
+  const { entries } = await readCurrent(here, pathsOf(all.filter((op) => op.action === 'delete')))
   // Like the nodes, skip the deletion of a path that does not exist locally.
-  const able = ops.filter(({ action, path }) => action === 'put' || isHere.has(path))
-  const written = new Set(pathsOf(able))
-  // Without its marks, a false alarm of the secret scanner would stop the change here. The proof has no reason.
-  const { changeId, rationaleDigest } = proven.body
-  const original =
-    rationaleDigest === undefined
-      ? undefined
-      : openRevision((await there.getChange(changeId)).value, { clusterId: sourceId })
-  const reason =
-    original?.body.rationaleDigest === rationaleDigest ? original?.rationale : undefined
-  const marked = [...falseAlarmsIn(reason)]
-    .flatMap((path) => pathHere(path, cluster.carry) ?? [])
-    .filter((path) => written.has(path))
+  const ops = all.filter((op) => (op.action === 'put' ? !('sealed' in op) : entries.has(op.path)))
+  const leftOut = pathsOf(proven.body.ops).filter((path) => pathHere(path, cluster.carry) === null)
+  const mayReport = hasFeature(await readLevel(here), 'wholeImports')
+  const source = note === undefined ? name : `${name} (${note})`
   return {
-    ...definedFields({ rationale: withFalseAlarms(undefined, marked) }),
-    ops: able.map((op) => proposedOp(op, parts)),
-    base: base.filter(({ path }) => written.has(path)),
+    title: titleOf({ reason: `${source}: ${there.title}` }) ?? name,
+    ...definedFields({ reason: await quoteReason(route, cluster, proven.body, pathsOf(ops)) }),
+    ops: exactOps(ops, parts),
+    asserts: [],
+    dependsOn,
+    origin: {
+      ...origin,
+      ...(secrets.length > 0 && { secrets }),
+      ...(mayReport && { report: reportOf(adoption, leftOut) }),
+    },
   }
 }
 
-function proposedOp(op: Op, parts: VerifiedOrigin['parts']): ProposedOp {
-  if (op.action === 'delete' || 'sealed' in op) return op
-  if ('value' in op) return { ...op, detach: false }
-  const part = parts.get(op.detached.digest)
-  if (part !== undefined) return { action: 'put', path: op.path, part }
-  throw new CountersignError('ORIGIN_INVALID', `The value of ${op.path} is not in the receipt.`)
+/** The proof has only the digest of the reason. */
+async function quoteReason(
+  { there, sourceId }: Route,
+  { carry }: FederatedCluster,
+  { changeId, rationaleDigest }: ProposeBody,
+  written: readonly string[],
+): Promise<string | undefined> {
+  if (rationaleDigest === undefined) return undefined
+  const original = openRevision((await there.getChange(changeId)).value, { clusterId: sourceId })
+  if (original.body.rationaleDigest !== rationaleDigest) return undefined
+  // Quoted, its links to promotions and pull requests there are not taken for local ones.
+  const quoted = quotableReason(original.rationale).replace(/^(?!> )(?=.)/gm, '> ')
+  // Without its marks, a false alarm of the secret scanner would stop the change here.
+  const marked = [...falseAlarmsIn(original.rationale)]
+    .flatMap((path) => pathHere(path, carry) ?? [])
+    .filter((path) => written.includes(path))
+  return withFalseAlarms(quoted === '' ? undefined : quoted, marked)
+}
+
+export function reportOf(adoption: Surveyed['adoption'], leftOut: readonly string[]): OriginReport {
+  const services = adoption?.requests ?? []
+  return definedFields({
+    replicas: adoption && {
+      reached: adoption.reached,
+      applied: adoption.applied,
+      failed: adoption.failed,
+    },
+    requests: addUp(services.map((one) => one.with)),
+    requestsBefore: addUp(services.map((one) => one.before)),
+    leftOut: leftOut.length === 0 ? undefined : leftOut.slice(0, limits.originLeftOutMax),
+  })
+}
+
+/** The time is that of the slowest service. */
+function addUp(summaries: readonly RequestSummary[]): RequestSummary | undefined {
+  const sum = (field: 'total' | 'errors'): number =>
+    Math.round(summaries.reduce((all, one) => all + one[field], 0))
+  const times = summaries.flatMap(({ typicalMs }) => typicalMs ?? [])
+  if (sum('total') === 0) return undefined
+  return {
+    total: sum('total'),
+    errors: sum('errors'),
+    ...(times.length > 0 && { typicalMs: Math.ceil(maxOf(times)) }),
+  }
 }
 
 /** Builds the change that restores the local values from before the carried change. */
-async function inverse({ here: { last } }: Surveyed, { here }: Route): Promise<Carried> {
-  const { value: change } = await here.getChange(last?.changeId ?? '')
-  const { ops, target, title } = await requestOfInverse(here, change)
-  const { base } = await readCurrent(here, pathsOf(ops))
-  return { ops, base, kind: 'rollback', ...definedFields({ target, title }) }
+async function inverse({ here: { last } }: Surveyed, { here }: Route): Promise<ProposalRequest> {
+  return requestOfInverse(here, (await here.getChange(last?.changeId ?? '')).value)
 }

@@ -38,7 +38,7 @@ export async function readFollowed({ here, name, sourceId }: Route): Promise<Fol
   if (cluster === undefined) {
     throw badInput(
       `This cluster does not follow a cluster named ${name}.`,
-      `Create its document with \`countersign federation describe\`, and propose it at ${path}.`,
+      'Run `countersign federation follow`, and have its changes approved.',
     )
   }
   if (cluster.clusterId !== sourceId) {
@@ -84,7 +84,7 @@ export async function findOutdated(
     ...signersOnlyIn(now, cluster).map((signer) => `${signer} is not listed`),
     ...(now.epoch === cluster.epoch ? [] : ['the cluster was restored']),
   ]
-  const update = `${federationPath(name)} differs from that cluster: ${changes.join('; ')}. Propose a new document from \`countersign federation describe\`.`
+  const update = `${federationPath(name)} differs from that cluster: ${changes.join('; ')}. Update it with \`countersign federation follow ${name}\`.`
   // The courier of a private cluster is one of its members.
   const restrictions = (await read<Readers>(there, '/sys/readers/')).filter((one) => !one.members)
   const hidden = cluster.carry

@@ -12,6 +12,8 @@ import { maxOf } from '../../base/lists.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeSummary, HistoryView } from '../../domain/queries/index.js'
+import type { Adoption } from '../../domain/rollouts/index.js'
+import { adoptionIfKnown } from '../../client/changes/index.js'
 import { isSame } from '../../core/state-machine/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
 
@@ -22,6 +24,10 @@ export interface Standing {
   readonly time?: { readonly from: Ms; readonly until: Ms }
   /** Waiting does not help, so an open proposal is withdrawn. */
   readonly isReplaced?: true
+  /** Its replicas or their requests do badly there, so an open proposal is withdrawn until they recover. */
+  readonly isTroubled?: true
+  /** What its replicas there report. Absent if there are none. */
+  readonly adoption?: Adoption
   readonly note?: string
 }
 
@@ -56,23 +62,39 @@ export async function findStanding(
   if (kept.some((write) => write.rollout))
     return { kept, note: 'not all readers there have it yet' }
   const { reports } = combineReports(rules)
-  if (reports !== undefined) {
-    const [units] = (await client.adoption({ changeIds: [changeId] })).value
-    const { failed = 0, reached = 0 } = units ?? {}
-    if ((reached - failed) * 100 < reached * reports.applied) {
-      return { kept, note: `unhealthy on ${failed} of ${reached} replicas there` }
-    }
-  }
+  // Where the rules ask for reports, a node that cannot give them must not pass for a healthy service.
+  const adoption =
+    reports === undefined
+      ? await adoptionIfKnown(client, changeId)
+      : (await client.adoption({ changeIds: [changeId] })).value[0]
+  const trouble = adoption && findTrouble(adoption, reports?.applied)
+  if (trouble !== undefined) return { kept, ...trouble }
+  const healthy = { kept, ...(adoption !== undefined && adoption.reached > 0 && { adoption }) }
   const from = maxOf([rollout?.moves.at(-1)?.at ?? 0, ...kept.map(({ at }) => at)])
-  if (kept.length === paths.length) return { kept, time: { from, until: Infinity } }
+  if (kept.length === paths.length) return { ...healthy, time: { from, until: Infinity } }
 
   // A part of a change was never approved alone. The whole comes if it stood long enough, and its successor will follow.
   const note = `partly ${replacedBy(cover ?? successor).note}`
   if (cover === undefined && successor?.kind === 'config') {
     const until = (await client.getChange(successor.changeId)).value.activation?.at ?? 0
-    if (until - from >= durationMs(after)) return { kept, note, time: { from, until } }
+    if (until - from >= durationMs(after)) return { ...healthy, note, time: { from, until } }
   }
   return { kept, note, isReplaced: true }
+}
+
+/** `applied` is the percentage of replicas that the rules there want to be healthy. */
+export function findTrouble(
+  { failed, reached, requests = [] }: Pick<Adoption, 'failed' | 'reached' | 'requests'>,
+  applied: number | undefined,
+): Pick<Standing, 'note' | 'isTroubled'> | undefined {
+  if (applied !== undefined && (reached - failed) * 100 < reached * applied)
+    return { note: `unhealthy on ${failed} of ${reached} replicas there`, isTroubled: true }
+  const worse = requests.find(({ finding }) => finding === 'raised' || finding === 'harmed')
+  if (worse !== undefined)
+    return { note: `the requests of ${worse.service} do worse there`, isTroubled: true }
+  // This may be chance, for which no approvals are thrown away.
+  const doubtful = requests.find(({ finding }) => finding === 'doubtful')
+  return doubtful && { note: `the requests of ${doubtful.service} may do worse there` }
 }
 
 export function replacedBy(successor: ChangeSummary | undefined): Standing & { note: string } {

@@ -1,14 +1,14 @@
 /** Compares a followed cluster's changes with their local proposals. The courier stores nothing itself. */
-import { durationMs, followedSince, isOpen, type ChangeState } from '../../core/approval/index.js'
-import type { Hex16, Path } from '../../core/approval/index.js'
+import { durationMs, followedSince, isOpen, pathHere } from '../../core/approval/index.js'
+import type { ChangeState, Hex16, Path } from '../../core/approval/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
-import { isReplacedAtOrigin } from '../../base/stored-marks.js'
-import type { ChangeSummary, ChangeView, HistoryView } from '../../domain/queries/index.js'
-import { sha256OfText } from '../../core/signing/index.js'
-import { pathHere } from '../../core/state-machine/index.js'
-import { lookUpDerivedId } from '../../client/changes/index.js'
-import { openRevision } from '../../domain/wording/review/index.js'
+import { shortId } from '../../base/short-id.js'
+import { firstFew } from '../../base/wording.js'
+import { CountersignError } from '../../base/errors.js'
+import type { ChangeSummary } from '../../domain/queries/index.js'
+import { findDependencies, pathsNamedMax, type IsSettled } from './dependencies.js'
 import type { Followed, Route } from './followed.js'
+import { mayProposeAgain, noProposals, proposalsOf, type Proposals } from './proposals.js'
 import { findStanding, isSameValue, replacedBy, type Standing } from './standing.js'
 import { isWrittenAfter } from './write-order.js'
 
@@ -22,14 +22,10 @@ export interface Surveyed extends Standing {
   readonly dueAt?: number
   /** The local paths that wait for its values. People settle a path by writing it themselves. */
   readonly lacking: readonly Path[]
-}
-
-interface Proposals {
-  readonly last?: ChangeSummary | undefined
-  /** The state of the last proposal, unless another may follow it. */
-  readonly state?: ChangeState
-  /** The id of the proposal that has `state`, or else of the next. A second courier computes the same id and finds it taken. */
-  readonly nextId: Hex16
+  /** The local changes on which its proposal must depend. */
+  readonly dependsOn?: readonly Hex16[]
+  /** It waits for another change, so a step for that one may free it. */
+  readonly isBehind?: true
 }
 
 /** Lists the followed cluster's changes in the order of their activation, each with its next step. */
@@ -44,15 +40,18 @@ export async function survey(
   const listed = await listFollowed(route, followed, newest)
   const routine = new Map(listed.filter(isRoutine).map((one) => [one.changeId, one]))
   const changes = await mapInGroups(
-    listed.filter((one) => !isRoutine(one)),
+    listed.filter((one) => !isRoutine(one) && one.paths.length > 0),
     async (there) => ({
       there,
-      here: await proposalsOf(route, there, 'carry'),
-      back: there.state === 'ACTIVE' ? none : await proposalsOf(route, there, 'take back'),
+      here: await proposalsOf(route, there.changeId, 'carry'),
+      back:
+        there.state === 'ACTIVE'
+          ? noProposals
+          : await proposalsOf(route, there.changeId, 'take back'),
     }),
   )
   const imported = new Set(changes.flatMap(({ here, back }) => [here.nextId, back.nextId]))
-  const isSettled = async (path: Path, write: HistoryView): Promise<boolean> => {
+  const isSettled: IsSettled = async (path, write) => {
     const [local] = (await route.here.history(path, { limit: 1 })).value
     if (isSameValue(local, write)) return true
     const isByHand = local !== undefined && local.isEnd !== true && !imported.has(local.changeId)
@@ -70,27 +69,97 @@ export async function survey(
         standing = await findStanding(route.there, cluster, there, later[0], routine)
       else standing = { kept: [], note: 'an emergency, which only people can propose here' }
     }
-    const { time, isReplaced, kept } = standing
+    const { time, isReplaced, isTroubled, kept } = standing
+    const isHeld = isReplaced === true || isTroubled === true || here.isStranded === true
     const step = nextStep({
-      there: isReplaced ? 'REPLACED' : there.state,
+      there: isActive && isHeld ? 'HELD' : there.state,
       here: here.state,
       back: back.state,
     })
     const next = step === 'propose' && time === undefined ? 'none' : step
-    const due = next === 'propose' && time && { dueAt: time.from + durationMs(cluster.after) }
-    const lacking = await mapInGroups(due || isReplaced ? kept : [], async (write) => {
-      const path = pathHere(write.path, cluster.carry) ?? write.path
-      // A path that cannot be read fails in its own step, and must not hold up the other changes.
-      return (await isSettled(path, write).catch(() => false)) ? [] : [path]
-    })
+    const due = next === 'propose' &&
+      time && { dueAt: Math.max(time.from + durationMs(cluster.after), here.notBefore ?? 0) }
+    const lacking = await mapInGroups(
+      here.state === undefined || isHeld ? kept : [],
+      async (write) => {
+        const path = pathHere(write.path, cluster.carry) ?? write.path
+        // A path that cannot be read fails in its own step, and must not hold up the other changes.
+        return (await isSettled(path, write).catch(() => false)) ? [] : [path]
+      },
+    )
     all.push({ there, here, back, next, ...standing, ...due, lacking: lacking.flat() })
   }
-  for (const there of latestOnTheirPaths(listed).filter(isRoutine)) {
-    const what = there.end ? 'a temporary change' : 'a pre-approved change'
-    const note = `${what}, which holds only there`
-    all.push({ there, here: none, back: none, next: 'none', kept: [], lacking: [], note })
+  const ordered = await holdBack(route, followed, all.reverse(), isSettled)
+  const staying = [
+    ...latestOnTheirPaths(listed)
+      .filter(isRoutine)
+      .map((there) => {
+        const what = there.end ? 'a temporary change' : 'a pre-approved change'
+        return notCarried(there, `${what}, which holds only there`)
+      }),
+    ...listed
+      .filter(({ paths }) => paths.length === 0)
+      .map((there) => notCarried(there, 'all its paths are left out by `except`')),
+  ]
+  return [...ordered, ...staying].sort((a, b) => byActivation(a.there, b.there))
+}
+
+function notCarried(there: ChangeSummary, note: string): Surveyed {
+  return { there, here: noProposals, back: noProposals, next: 'none', kept: [], lacking: [], note }
+}
+
+/** Keeps a change from being proposed before what it builds on. `all` is in the order of activation. */
+async function holdBack(
+  route: Route,
+  { cluster: { carry } }: Followed,
+  all: readonly Surveyed[],
+  isSettled: IsSettled,
+): Promise<readonly Surveyed[]> {
+  // The nodes take no older change after a later one, so the rest of the older one would never come.
+  const unfinished = new Map<Path, Hex16>()
+  async function decide(one: Surveyed): Promise<Surveyed> {
+    const { dueAt: _dueAt, ...undated } = one
+    const held = (note: string): Surveyed => ({ ...undated, next: 'none', note })
+    // The whole would overwrite what people have set, with values that are replaced in part.
+    if (one.kept.length < one.there.paths.length && one.lacking.length === 0) return held(setByHand)
+    const aboutSecrets = noteOnSecrets(one)
+    if (aboutSecrets !== undefined) return held(aboutSecrets)
+    const [earlier] = one.there.paths.flatMap((path) => unfinished.get(path) ?? [])
+    if (earlier !== undefined)
+      return {
+        ...held(`it waits for ${shortId(earlier)}, which wrote one of its paths before it`),
+        isBehind: true,
+      }
+    const { dependsOn, note } = await findDependencies({
+      route,
+      carry,
+      change: one.there,
+      isSettled,
+    }).catch((thrown: unknown) => ({
+      dependsOn: [],
+      note: `what it depends on cannot be read: ${CountersignError.from(thrown).message}`,
+    }))
+    if (note === undefined) return { ...one, dependsOn }
+    return one.lacking.length === 0 ? held(setByHand) : { ...held(note), isBehind: true }
   }
-  return all.reverse().sort((a, b) => byActivation(a.there, b.there))
+  const decided: Surveyed[] = []
+  for (const one of all) {
+    decided.push(one.next === 'propose' ? await decide(one) : one)
+    const isWaiting = one.here.state !== undefined && isOpen(one.here.state) && one.next === 'none'
+    if (!isWaiting && one.lacking.length === 0) continue
+    for (const path of one.there.paths) unfinished.set(path, one.there.changeId)
+  }
+  return decided
+}
+
+const setByHand = 'people have set its paths here themselves'
+
+/** Returns why a change with secrets gets no proposal. Otherwise its proposal asks for them. */
+function noteOnSecrets({ kept, there, lacking }: Surveyed): string | undefined {
+  const secrets = kept.filter(({ content }) => content.kind === 'sealed')
+  if (secrets.length > 0 && lacking.length === 0) return setByHand
+  if (secrets.length < there.paths.length) return undefined
+  return `it writes only secrets, which are not carried. Seal your own: ${firstFew(lacking, pathsNamedMax)}`
 }
 
 const isRoutine = ({ standing, end }: ChangeSummary): boolean => (standing ?? end) !== undefined
@@ -103,8 +172,6 @@ function latestOnTheirPaths(changes: readonly ChangeSummary[]): readonly ChangeS
   }
   return [...new Set(latest.values())]
 }
-
-const none: Proposals = { nextId: '' }
 
 const byActivation = (a: ChangeSummary, b: ChangeSummary): number =>
   (a.activatedIndex ?? 0) - (b.activatedIndex ?? 0)
@@ -121,58 +188,24 @@ async function listFollowed(
     for (const change of (await there.listChanges(query)).value) {
       const paths = change.paths.filter((path) => pathHere(path, cluster.carry) !== null)
       const isNew = (change.activatedIndex ?? 0) > followedSince(cluster, versions, paths)
-      if (isNew && paths.length > 0 && change.kind !== 'rollback')
+      const isUnder = change.paths.some((path) => path.startsWith(from))
+      if (isNew && isUnder && change.kind !== 'rollback')
         found.set(change.changeId, { ...change, paths })
     }
   }
   return [...found.values()].sort(byActivation)
 }
 
-/**
- * Finds the local proposals by ids derived from the change, so that none is made twice. `purpose` is hashed into the
- * id, so its values must not change.
- */
-async function proposalsOf(
-  { here, clusterId }: Route,
-  { changeId }: ChangeSummary,
-  purpose: 'carry' | 'take back',
-): Promise<Proposals> {
-  let last: ChangeSummary | undefined
-  for (let attempt = 0; ; attempt += 1) {
-    const text = `${clusterId} ${changeId} ${purpose} ${attempt}`
-    const nextId = sha256OfText(text).slice(0, 32)
-    const change = await lookUpDerivedId(here, nextId)
-    if (change === 'free') return { nextId, last }
-    if (change === 'taken') continue
-    // The nodes have verified the origin, which an unrelated change under this id lacks.
-    const { origin, kind } = openRevision(change, { clusterId, revision: 1 }).body
-    if (origin?.changeId !== changeId || (kind === 'rollback') === (purpose === 'carry')) continue
-    last = change
-    if (!mayProposeAgain(last.state) && !wasReplaced(change))
-      return { nextId, last, state: last.state }
-  }
-}
-
-function wasReplaced({ actions }: ChangeView): boolean {
-  const comments = actions.find(({ action }) => action === 'withdraw')?.detached ?? []
-  return comments.some((part) => isReplacedAtOrigin(new TextDecoder().decode(part)))
-}
-
 /** The local action that follows from a change's state in the other cluster. */
 export type NextStep = 'propose' | 'withdraw' | 'take-back' | 'none'
 
 export interface ChangeStates {
-  /** The change's state in the followed cluster. */
-  readonly there: ChangeState | 'REPLACED'
+  /** The change's state in the followed cluster. `HELD`: it is active there, and must not take effect here now. */
+  readonly there: ChangeState | 'HELD'
   /** The state of its latest local proposal. */
   readonly here?: ChangeState | undefined
   /** The state of the latest local proposal to roll it back. */
   readonly back?: ChangeState | undefined
-}
-
-/** A proposal that ended without a decision may be made again, based on the current values. */
-function mayProposeAgain(state: ChangeState | undefined): boolean {
-  return state === undefined || state === 'STALE' || state === 'EXPIRED'
 }
 
 export function nextStep({ there, here, back }: ChangeStates): NextStep {

@@ -7,6 +7,7 @@ import { recordClaimed } from './record-claimed-at-16.js'
 import { otherClientData } from '../signing/client-data-forms.js'
 import { recordEnded } from './record-ended-at-16.js'
 import { recordHeld } from './record-held-at-16.js'
+import { recordImports } from './record-imports-at-19.js'
 import { recordLinked } from './record-linked-at-16.js'
 import { recordFederated } from './record-federated.js'
 import { recordFirstValues } from './record-first-values-at-16.js'
@@ -96,6 +97,7 @@ const logs = {
   'founded-with-login-at-18': recordFoundedWithLogin,
   'ratified-at-19': recordRatified,
   'usual-at-19': recordUsual,
+  'imports-at-19': recordImports,
   'reporters-at-19': recordReporters,
 } as const
 

@@ -2,6 +2,7 @@
 import type {
   FederatedCluster,
   Origin,
+  PersonKey,
   ProposeBody,
   Rule,
 } from '../../../src/core/approval/index.js'
@@ -9,6 +10,7 @@ import { carriedOps } from '../../../src/core/state-machine/federation/check-ori
 import type { ReceiptExcerpt } from '../../../src/core/audit/frozen/fields.js'
 import { excerptOf, renderExcerpt } from '../../../src/core/audit/receipt/index.js'
 import { encodeDetached, toBase64, type Json } from '../../../src/core/signing/index.js'
+import { recipient, sealedOp } from './move-stories.js'
 import { ReceiptHarness } from './receipt-harness.js'
 import {
   group,
@@ -17,6 +19,7 @@ import {
   minute,
   person,
   signerOf,
+  type Proposed,
   type ProposeFields,
   type StateMachineHarness,
 } from './harness.js'
@@ -40,15 +43,24 @@ export function euHarness(): ReceiptHarness {
 }
 
 /** Returns a cluster with its own people, and a courier service that may propose changes from `eu`. */
-export function usHarness(prod: Partial<Rule> = {}, featureLevel = level): ReceiptHarness {
+export function usHarness(
+  prod: Partial<Rule> = {},
+  featureLevel = level,
+  otherKeys: readonly PersonKey[] = [],
+): ReceiptHarness {
   const extra = ['xan', 'yve']
   const people = [...humans, ...extra].map((id) => person(id))
+  const guests = otherKeys.map((key) => key.person)
   const courier = person('courier', { kind: 'service' })
   const us = new ReceiptHarness(
     {
-      humans,
-      people: [...people, courier],
-      keys: [...people.map(({ id }) => keyOf(id)), keyOf('courier', { uses: ['propose'] })],
+      humans: [...guests, ...humans],
+      people: [...guests.map((id) => person(id)), ...people, courier],
+      keys: [
+        ...people.map(({ id }) => keyOf(id)),
+        keyOf('courier', { uses: ['propose'] }),
+        ...otherKeys,
+      ],
       groups: [group('couriers', ['courier']), group('everybody', [...humans, ...extra])],
       prod: { propose: { groups: ['operators', 'couriers'] }, ...prod },
       genesis: { name: 'us' },
@@ -124,4 +136,34 @@ export function withProof(fields: ProposeFields, proof: Json): ProposeFields {
   const part = encodeDetached(proof, '22'.repeat(16))
   const origin = { ...(fields.origin as Origin), proofDigest: part.digest }
   return { ...fields, origin, detached: [part.bytes] }
+}
+
+export interface MoveWithSecret {
+  readonly eu: ReceiptHarness
+  readonly us: ReceiptHarness
+  /** The courier's proposal, and its fields. */
+  readonly brought: Proposed
+  readonly fields: ProposeFields
+  /** Revises it with a local secret. */
+  readonly supply: (by: string, path?: string) => Proposed
+}
+
+/** In `eu`, alice has changed a host, its password and a regional URL. She is in `us` too, with another key. */
+export async function moveWithSecret(prod: Partial<Rule> = {}): Promise<MoveWithSecret> {
+  const eu = new ReceiptHarness({}, 19)
+  eu.tick(minute)
+  const us = usHarness(prod, 19, [keyOf('alice in us', { person: 'alice' })])
+  const set = { '/sys/services/mail': { name: 'mail', reads: [], calls: [], recipient } }
+  eu.activated(set, { kind: 'policy' })
+  us.carry({ by: 'uma', set, kind: 'policy' }, usQuorum)
+  follow(us, documentOf(eu, { carry: [{ from: '/prod/', to: '/prod/', except: ['/prod/*/url'] }] }))
+  const host = { action: 'put', path: '/prod/mail/host', value: 'new' } as const
+  const password = '/prod/mail/password'
+  const ops = [host, sealedOp(password, 'mail'), { ...host, path: '/prod/mail/url' }]
+  const proof = await proofOf(eu, eu.activated(undefined, { ops }))
+  const fields = bringFields({ eu, us }, proof, { ops: [host], origin: { secrets: [password] } })
+  const brought = us.propose(fields)
+  const supply = (by: string, path = password): Proposed =>
+    us.revise(brought.changeId, { ...fields, by, ops: [host, sealedOp(path, 'mail')] })
+  return { eu, us, brought, fields, supply }
 }

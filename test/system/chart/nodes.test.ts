@@ -15,6 +15,7 @@ const everything = [
   `url=https://page.example.com,invitation=cs1${'a'.repeat(90)},loginSecret=login`,
   'ingress.tlsSecret=tls,loadBalancer.enabled=true,backup.enabled=true,monitoring.enabled=true',
   'edge.enabled=true,edge.as=edge,storage.className=fast,nodeSelector.pool=system',
+  'courier.enabled=true,courier.follows.eu=us-courier,courier.follows.open=',
   'admission.enabled=true,admission.register=true,admission.ca=CA,admission.as=hook,admission.apiServers={10.0.0.0/28}',
 ]
 const settingsOf = (settings: readonly string[]): string[] =>
@@ -98,7 +99,7 @@ await t.test('the released manifests are what it renders', { skip }, (t) => {
 
 await t.test('every pod is restricted, bounded, and has no rights in Kubernetes', { skip }, (t) => {
   const pods = podsIn(render(...everything))
-  t.equal(pods.length, 8)
+  t.equal(pods.length, 9)
   for (const pod of pods) {
     t.match(at(pod, 'spec'), {
       automountServiceAccountToken: false,
@@ -199,6 +200,7 @@ await t.test('wrong values are refused with their name', { skip }, (t) => {
     ['url=https://example.com/countersign', /url/],
     ['invitation=INVITATION', /invitation/],
     ['edge.as=a b', /edge.as/],
+    ['courier.enabled=true', /Set courier.follows/],
     ['admission.enabled=true', /Set admission.apiServers/],
     [
       'admission.enabled=true,admission.apiServers={10.0.0.0/28},admission.register=true,admission.ca=CA',

@@ -621,6 +621,13 @@ const proposalFields: readonly JsonObject[] = [
       contentDigest: hex32,
       stood: '1d',
       proofDigest: hex32,
+      secrets: ['/prod/password'],
+      report: {
+        replicas: { reached: 4, applied: 3, failed: 1 },
+        requests: { total: 400, errors: 2, typicalMs: 45 },
+        requestsBefore: { total: 900, errors: 1, typicalMs: 32 },
+        leftOut: ['/prod/url'],
+      },
     },
 
     dependsOn: [hex16],

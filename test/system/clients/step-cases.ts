@@ -91,6 +91,22 @@ export async function withOneMoreStep(): Promise<readonly NamedReceipt[]> {
         named: { rulesDigest: rulesDigest(bound) },
       })
     }),
+    ...[{}, { secrets: ['/shop/key'] }].map((more) => {
+      const { origin, asserts = [] } = fromStaging('2h')
+      const paths = ['/shop/a']
+      const bound = effectiveRules(governed, { kind: 'config', paths }).map((one) =>
+        boundBy(one, origin),
+      )
+      return named(`fewer approvals for an origin with ${JSON.stringify(more)}`, {
+        by: 'importer',
+        approvers: ['bob', 'carol'],
+        kind: 'config',
+        origin: { ...origin!, ...more },
+        asserts,
+        ops: opsOf({ '/shop/a': null }),
+        named: { rulesDigest: rulesDigest(bound) },
+      })
+    }),
     ...Object.entries(documents).flatMap(([path, document]) =>
       [['as it is', document] as const, ['deleted', null] as const, ...wrongForms(document)].map(
         ([name, value]) => named(`${path} ${name}`, { set: { [path]: value } }),

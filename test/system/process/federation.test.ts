@@ -117,7 +117,15 @@ await t.test('a partly replaced change comes whole, or fails until people settle
   t.match(await once(), { code: 0 })
   await follow('/prod/db/')
   await once()
-  t.match(await openHere(), ['eu: Correct', /partly replaced there by .*: Move/])
+  t.same(await openHere(), ['eu: Correct'], 'what people have settled does not come')
+  await eu.carry('Move', { '/prod/db/host': 'c', '/prod/db/port': 1 })
+  await eu.carry('Correct', { '/prod/db/port': 5433 })
+  await once()
+  const [move, ...others] = (await us.client.listChanges({ states: ['OPEN'] })).value
+  t.match([move?.title, others.length], [/partly replaced there by .*: Move/, 0])
+  await approve(move?.changeId ?? '')
+  await once()
+  t.same(await openHere(), ['eu: Correct'], 'the later one has waited for it')
 })
 
 await t.test(
@@ -163,38 +171,56 @@ await t.test('the mark of a false alarm comes along', async (t) => {
   t.match(await us.countersign('show', changeId), { result: { rationale: `Not a secret: ${at}` } })
 })
 
-await t.test('a change waits while its units fail, and hidden paths are reported', async (t) => {
-  const bake = { for: '1s', reports: { from: ['operators'] } }
-  const rule = {
-    id: 'web',
-    paths: ['/prod/web/**'],
-    need: [{ count: 2, group: 'operators' }],
-    bake,
-  }
-  await eu.carry('Rules', {
-    '/sys/policies/web': { format: 1, rules: [rule] },
-    '/sys/readers/web': { paths: ['/prod/web/secret'], people: [], groups: ['operators'] },
-  })
-  await follow('/prod/web/')
-  const changeId = await eu.carry('Threads', { '/prod/web/app/threads': 0 })
-  const { modRevision: revision } = (await eu.client.get('/prod/web/app/threads')).value
-  const token = (await runProgram(['token', '--as', 'alice', '--dir', eu.directory])).stdout.trim()
-  const problem = { kind: 'failing', revision, why: 'no threads' }
-  const units = [{ unit: 'web-1', reads: ['/prod/web/app/'], revision, problem }]
-  const answer = await fetch(`http://${eu.cluster.file.nodes[0]!.status}/reports`, {
-    method: 'POST',
-    headers: { authorization: `Bearer ${token}` },
-    body: JSON.stringify({ everyMs: 30_000, units }),
-  })
-  if (!answer.ok) throw new Error(await answer.text())
-  await eu.until(
-    'the report',
-    () => eu.client.adoption({ changeIds: [changeId] }),
-    ({ value }) => value[0]?.failed === 1,
-  )
-  t.match(await once(), { code: 0, text: /restricts paths under[^]*unhealthy on 1 of 1 replicas/ })
-  t.same(await openHere(), [])
-})
+await t.test(
+  'a proposal is withdrawn while its units fail there, and hidden paths are reported',
+  async (t) => {
+    const bake = { for: '1s', reports: { from: ['operators'] } }
+    const rule = {
+      id: 'web',
+      paths: ['/prod/web/**'],
+      need: [{ count: 2, group: 'operators' }],
+      bake,
+    }
+    await eu.carry('Rules', {
+      '/sys/policies/web': { format: 1, rules: [rule] },
+      '/sys/readers/web': { paths: ['/prod/web/secret'], people: [], groups: ['operators'] },
+    })
+    await follow('/prod/web/')
+    const changeId = await eu.carry('Threads', { '/prod/web/app/threads': 0 })
+    await once()
+    t.same(await openHere(), ['eu: Threads'])
+    const { modRevision: revision } = (await eu.client.get('/prod/web/app/threads')).value
+    const token = (
+      await runProgram(['token', '--as', 'alice', '--dir', eu.directory])
+    ).stdout.trim()
+    async function report(failed: 0 | 1): Promise<void> {
+      const problem = failed === 1 && { problem: { kind: 'failing', revision, why: 'no threads' } }
+      const units = [{ unit: 'web-1', reads: ['/prod/web/app/'], revision, ...problem }]
+      const answer = await fetch(`http://${eu.cluster.file.nodes[0]!.status}/reports`, {
+        method: 'POST',
+        headers: { authorization: `Bearer ${token}` },
+        body: JSON.stringify({ everyMs: 30_000, units }),
+      })
+      if (!answer.ok) throw new Error(await answer.text())
+      await eu.until(
+        'the report',
+        () => eu.client.adoption({ changeIds: [changeId] }),
+        ({ value }) => value[0]?.failed === failed,
+      )
+    }
+    await report(1)
+    t.match(await once(), {
+      code: 0,
+      text: /restricts paths under[^]*unhealthy on 1 of 1 replicas/,
+    })
+    t.same(await openHere(), [])
+    await report(0)
+    await once()
+    const [again] = (await us.client.listChanges({ states: ['OPEN'] })).value
+    const { stdout } = await runProgram(['show', again?.changeId ?? '', '--dir', us.directory])
+    t.match(stdout, /1 of 1 replica ran it, 0 failed[^]*the courier's word/)
+  },
+)
 
 await t.test('a key that the source has revoked is reported, and brings nothing', async (t) => {
   await follow('/prod/keys/')

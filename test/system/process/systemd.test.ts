@@ -98,11 +98,11 @@ await t.test('systemd knows every line of the backup and its timer', { skip }, (
 })
 
 await t.test(
-  'the units for services and edges are valid, and so are their commands',
+  'the units for services, edges and couriers are valid, and so are their commands',
   { skip },
   async (t) => {
     const folder = t.testdir()
-    for (const kind of ['exec', 'agent@', 'files@', 'edge']) {
+    for (const kind of ['exec', 'agent@', 'files@', 'edge', 'courier']) {
       const name = `countersign-${kind}.service`
       const text = readRepositoryFile(`cluster/systemd/${name}`)
       const file = path.join(folder, name)

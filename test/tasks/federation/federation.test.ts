@@ -2,6 +2,9 @@ import t from 'tap'
 import type { ChangeState } from '../../../src/core/approval/index.js'
 import { parseDuration } from '../../../src/core/approval/index.js'
 import { durationText } from '../../../src/core/approval/index.js'
+import type { RequestFinding, ServiceRequests } from '../../../src/domain/rollouts/index.js'
+import { reportOf } from '../../../src/tasks/federation/courier.js'
+import { findTrouble } from '../../../src/tasks/federation/standing.js'
 import { nextStep, type NextStep, type ChangeStates } from '../../../src/tasks/federation/survey.js'
 
 await t.test('what follows here from where a change stands there', (t) => {
@@ -41,5 +44,50 @@ await t.test('a duration says whole seconds, and never more than there were', (t
     t.equal(durationText(ms), text)
     t.equal(parseDuration(text), 1000 * Math.floor(ms / 1000))
   }
+  t.end()
+})
+
+const requestsOf = (finding: RequestFinding, typicalMs: number): ServiceRequests => ({
+  service: 'shop',
+  finding,
+  replicasWith: 2,
+  replicasWithout: 0,
+  with: { total: 400, errors: 2, typicalMs },
+  without: { total: 0, errors: 0 },
+  before: { total: 0, errors: 0 },
+  intervals: [],
+})
+
+await t.test('doubtful requests hold a change back, and worse ones withdraw it', (t) => {
+  const rows: readonly (readonly [RequestFinding, holds: boolean, withdraws: boolean])[] = [
+    ['warming-up', false, false],
+    ['too-few', false, false],
+    ['no-harm', false, false],
+    ['doubtful', true, false],
+    ['raised', true, true],
+    ['harmed', true, true],
+  ]
+  for (const [finding, ...expected] of rows) {
+    const trouble = findTrouble({ reached: 2, failed: 0, requests: [requestsOf(finding, 32)] }, 100)
+    t.same([trouble !== undefined, trouble?.isTroubled === true], expected, finding)
+  }
+  t.end()
+})
+
+await t.test('a report adds up the requests of all services, and has the slowest time', (t) => {
+  const replicas = { reached: 2, applied: 2, failed: 0 }
+  const rest = {
+    changeId: '',
+    of: 'change',
+    units: 2,
+    states: {},
+    stragglers: [],
+    isComplete: true,
+  } as const
+  const requests = [requestsOf('no-harm', 32), requestsOf('no-harm', 45)]
+  t.strictSame(reportOf({ ...replicas, ...rest, requests }, []), {
+    replicas,
+    requests: { total: 800, errors: 4, typicalMs: 45 },
+  })
   t.end()
 })

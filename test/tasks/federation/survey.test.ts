@@ -60,6 +60,7 @@ async function isSettled(times: { readonly there: Times; readonly here: Times })
           : writeOf(path, move, times.there),
       ]),
     getChange: () => answer(changeOf(times.there)),
+    adoption: () => answer([]),
   }
   const here = {
     history: (path: string) =>

@@ -185,6 +185,16 @@ def _end_fits(body: dict[str, Any]) -> bool:
     ))
 
 
+_request_summary = record({'total': integer(1), 'errors': integer(), 'typicalMs?': integer()})
+_origin = record({
+    'from': name, 'changeId': hex16, 'contentDigest': hex32, 'stood': duration, 'proofDigest': hex32,
+    'secrets?': set_of(path, 1, 256),
+    'report?': record({
+        'replicas?': record({'reached': integer(), 'applied': integer(), 'failed': integer()}),
+        'requests?': _request_summary, 'requestsBefore?': _request_summary, 'leftOut?': set_of(path, 1, 16),
+    }),
+})
+
 _bodies = {
     'propose': record({
         **_head,
@@ -207,8 +217,7 @@ _bodies = {
             lambda rollback: (rollback['plan'] == 'ops') == ('ops' in rollback),
         ),
         'rationaleDigest?': hex32,
-        'origin?': record(
-            {'from': name, 'changeId': hex16, 'contentDigest': hex32, 'stood': duration, 'proofDigest': hex32}),
+        'origin?': _origin,
         'ticket?': _ticket,
         'standing?': name,
         'lasts?': lifetime,

@@ -72,7 +72,9 @@ def is_active_human(person: dict[str, Any]) -> bool:
 def _bound(rule: dict[str, Any], origin: dict[str, Any] | None) -> dict[str, Any]:
     """The rule without its note. For a change from another cluster, the first fitting line of `origins` replaces `need`."""
     signed = {field: value for field, value in rule.items() if field != 'note'}
+    # No other cluster has approved the secrets that somebody adds here.
+    is_copy = origin is not None and 'secrets' not in origin
     for line in rule.get('origins', ()):
-        if origin and line['from'] == origin['from'] and duration_ms(line['stood']) <= duration_ms(origin['stood']):
+        if is_copy and line['from'] == origin['from'] and duration_ms(line['stood']) <= duration_ms(origin['stood']):
             return {**signed, 'need': line['need'], 'origins': [line]}
     return signed

@@ -139,7 +139,11 @@ async function composeComplete(
       ...rolloutOf(stages),
       ...(request.emergency === true && { kind: 'emergency' }),
       ...(request.target !== undefined && { kind: 'rollback', target: request.target }),
-      ...definedFields({ rationale: signed, requestedBy: request.requestedBy }),
+      ...definedFields({
+        rationale: signed,
+        requestedBy: request.requestedBy,
+        origin: request.origin,
+      }),
       ...accountable,
     })
   const draft = composeWith(choosePlan(request, rules, undefined))

@@ -16,7 +16,7 @@ import { falseAlarmsIn, withFalseAlarms, withoutFalseAlarms } from '../../../dom
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 import type { ChangeView } from '../../../domain/queries/index.js'
 import { stepText } from '../../../domain/wording/documents/index.js'
-import type { ProposedOp } from '../messages.js'
+import type { ProposedOp, ProposeInput } from '../messages.js'
 import type { OpenedRevision } from '../../../domain/wording/review/index.js'
 
 export interface ProposalRequest {
@@ -63,6 +63,8 @@ export interface ProposalRequest {
   readonly emergency?: true
   /** The change that this one rolls back. */
   readonly target?: ProposeBody['target']
+  /** Proof that another cluster approved the change. */
+  readonly origin?: NonNullable<ProposeInput['origin']>
   readonly sponsor?: string
   /** Accounts of the people who started the pipeline, such as `github:bob`. Their owners count as authors. */
   readonly requestedBy?: readonly string[]

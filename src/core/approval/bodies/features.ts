@@ -171,6 +171,8 @@ export const features = {
   promotedSources: 19,
   /** A rule can take reports from `reporters` although no such group exists, because invited services count as its members. */
   impliedReporters: 19,
+  /** A change from another cluster leaves out excepted paths and waits for local secrets. Its authors are known by their ids. */
+  wholeImports: 19,
 } as const
 
 type Feature = keyof typeof features
@@ -257,6 +259,11 @@ const featureOfProposeField: Readonly<Record<string, Feature>> = {
   lasts: 'temporaryChanges',
 }
 
+const featureOfOriginField: Readonly<Record<string, Feature>> = {
+  secrets: 'wholeImports',
+  report: 'wholeImports',
+}
+
 const featureOfOpField: Readonly<Record<string, Feature>> = { schemaId: 'schemas' }
 
 export function laterWord(word: PayloadWord, level: number): Refusal | null {
@@ -306,6 +313,11 @@ function laterProposeField(body: JsonObject, level: number): Refusal | null {
   }
   for (const name of Object.keys(body)) {
     const fault = aboveField(name, featureOfProposeField, level)
+    if (fault !== null) return fault
+  }
+  const origin = body['origin']
+  for (const name of origin !== undefined && isObject(origin) ? Object.keys(origin) : []) {
+    const fault = aboveField(name, featureOfOriginField, level)
     if (fault !== null) return fault
   }
   const rollback = body['rollback']

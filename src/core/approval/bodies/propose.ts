@@ -30,7 +30,14 @@ import { ticket } from '../forms/ticket.js'
 import { limits } from '../limits.js'
 import { federationPath } from '../documents/federation.js'
 import { checkStages } from '../stages.js'
-import type { Op, PathRevision, ProposeBody } from '../types.js'
+import type {
+  Op,
+  OriginReport,
+  PathRevision,
+  ProposeBody,
+  RequestSummary,
+  UnitCounts,
+} from '../types.js'
 import { checkRoutineFields, lifetime } from './routine.js'
 
 export const head = {
@@ -141,6 +148,25 @@ export const stage = choose(
   'must be a stage with share or labels',
 )
 
+const requestSummary = object<RequestSummary>({
+  total: required(integer({ min: 1 })),
+  errors: required(integer()),
+  typicalMs: optional(integer()),
+})
+
+const originReport = object<OriginReport>({
+  replicas: optional(
+    object<UnitCounts>({
+      reached: required(integer()),
+      applied: required(integer()),
+      failed: required(integer()),
+    }),
+  ),
+  requests: optional(requestSummary),
+  requestsBefore: optional(requestSummary),
+  leftOut: optional(setOfStrings(path, { min: 1, max: limits.originLeftOutMax })),
+})
+
 const fields = (opsMax: number): FieldsOf<ProposeBody> => ({
   ...head,
   person: required(id),
@@ -188,6 +214,8 @@ const fields = (opsMax: number): FieldsOf<ProposeBody> => ({
       contentDigest: required(hex32),
       stood: required(duration),
       proofDigest: required(hex32),
+      secrets: optional(setOfStrings(path, { min: 1, max: limits.opsMax })),
+      report: optional(originReport),
     }),
   ),
   sponsor: optional(id),

@@ -8,7 +8,7 @@ import type { KeyDescription } from '../../signing/assertion.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import { decodePersonKey } from '../../signing/person-key.js'
 import { decodePublicKey } from '../../signing/verify.js'
-import { features, predates } from '../bodies/features.js'
+import { features, hasFeature, predates } from '../bodies/features.js'
 import { duration } from '../forms/duration.js'
 import { isPath, isSystemPath } from '../forms/path.js'
 import {
@@ -28,8 +28,9 @@ import {
   type Check,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
-import type { Duration, Hex32, Id, Path, Revision } from '../types.js'
-import type { GenesisNode } from './types.js'
+import type { Duration, Hex32, Id, Path, ProposeBody, Revision } from '../types.js'
+import { checkExcepted, exceptedGlobs, isExcepted } from './promote.js'
+import type { GenesisNode, RulePromotion } from './types.js'
 import { followsAny, type DocumentKind } from './document-kind.js'
 
 export interface FederatedCluster {
@@ -46,8 +47,8 @@ export interface FederatedCluster {
   readonly people: readonly FederatedPerson[]
   /** How many of these people must have approved. */
   readonly need: number
-  /** Maps path prefixes there to prefixes here. Each ends in `/`. */
-  readonly carry: readonly { readonly from: string; readonly to: string }[]
+  /** Maps path prefixes there to prefixes here. Each ends in `/`. `except` needs feature level 19. */
+  readonly carry: readonly Pick<RulePromotion, 'from' | 'to' | 'except'>[]
   /** How long a change must have been active there. */
   readonly after: Duration
   /** Changes activated there up to this log index are not accepted, but see {@link followedSince}. */
@@ -61,9 +62,26 @@ interface FederatedPerson extends KeyDescription {
 
 export const federationPath = (name: Id): Path => `${federationRow.path}${name}`
 
+export const couriersGroup = 'couriers'
+
+/** Returns the local place of a path of the other cluster, or null if it is not carried. */
+export function pathHere(path: Path, carry: FederatedCluster['carry']): Path | null {
+  const found = carry.find(({ from }) => path.startsWith(from))
+  if (found === undefined) return null
+  const here = found.to + path.slice(found.from.length)
+  return isExcepted(found, here) ? null : here
+}
+
+/** Returns the secrets of a change from another cluster for which it has no local value yet. */
+export function findLackedSecrets({ origin, ops }: ProposeBody): readonly Path[] {
+  if (origin?.secrets === undefined) return []
+  const written = new Set(ops.map(({ path }) => path))
+  return origin.secrets.filter((path) => !written.has(path))
+}
+
 /**
  * Returns the lowest `since` of the versions, newest first, that have carried one of these paths without a break. So an
- * update loses no waiting change, and a new prefix brings no history.
+ * update loses no waiting change, and neither a new prefix nor a path that was excepted brings its history.
  */
 export function followedSince(
   cluster: FederatedCluster,
@@ -71,11 +89,14 @@ export function followedSince(
   paths: readonly Path[],
 ): Revision {
   let { since } = cluster
-  for (const { from, to } of cluster.carry) {
-    if (!paths.some((path) => path.startsWith(from))) continue
+  for (const current of cluster.carry) {
+    const own = paths.filter((path) => pathHere(path, [current]) !== null)
     for (const version of versions) {
       if (version?.clusterId !== cluster.clusterId) break
-      if (!version.carry.some((one) => one.from === from && one.to === to)) break
+      const same = version.carry.filter(
+        ({ from, to }) => from === current.from && to === current.to,
+      )
+      if (own.every((path) => pathHere(path, same) === null)) break
       since = Math.min(since, version.since)
     }
   }
@@ -121,12 +142,16 @@ const personWithAnyKey = object<FederatedPerson>(
   },
 )
 
-const carried = object<FederatedCluster['carry'][number]>({
-  from: required(prefix),
-  to: required(prefix),
-})
+type Carried = FederatedCluster['carry'][number]
 
-const clusterShape = (person: Check): Check =>
+const prefixes = { from: required(prefix), to: required(prefix) }
+const carriedWhole = object<Omit<Carried, 'except'>>(prefixes)
+const carriedExcept = object<Carried>(
+  { ...prefixes, except: optional(exceptedGlobs) },
+  checkExcepted,
+)
+
+const clusterShape = (person: Check, carried: Check): Check =>
   object<FederatedCluster>(
     {
       name: required(clusterName),
@@ -146,14 +171,20 @@ const clusterShape = (person: Check): Check =>
     checkWhole,
   )
 
-const withPlainKeys = clusterShape(personWithPlainKey)
-const withAnyKeys = clusterShape(personWithAnyKey)
+const withPlainKeys = clusterShape(personWithPlainKey, carriedWhole)
+const withAnyKeys = clusterShape(personWithAnyKey, carriedWhole)
+const withExceptions = clusterShape(personWithAnyKey, carriedExcept)
+
+function shapeAt(level: number): Check {
+  if (hasFeature(level, 'wholeImports')) return withExceptions
+  return predates(level, 'authenticators') ? withPlainKeys : withAnyKeys
+}
 
 export const federationRow: DocumentKind<FederatedCluster | 'deleted'> = {
   path: '/sys/federation/',
   change: 'policy',
   level: features.federation,
-  check: (level) => (predates(level, 'authenticators') ? withPlainKeys : withAnyKeys),
+  check: shapeAt,
   mayDelete: true,
   mayFollow: followsAny,
   // Removing another cluster is never delayed.

@@ -137,8 +137,10 @@ const signedText = caches.memoize((rule: Rule): string =>
  */
 export function boundBy(
   effective: EffectiveRule,
-  origin: Pick<Origin, 'from' | 'stood'> | undefined,
+  origin: Pick<Origin, 'from' | 'stood' | 'secrets'> | undefined,
 ): EffectiveRule {
+  // No other cluster has approved the secrets that somebody adds here.
+  if (origin?.secrets !== undefined) return effective
   const { policy, rule } = effective
   const found = rule.origins?.find(
     ({ from, stood }) => from === origin?.from && durationMs(stood) <= durationMs(origin.stood),

@@ -3,9 +3,8 @@ import { maxOf } from '../../../base/lists.js'
 import { deploymentsPrefix } from '../deployment-path.js'
 import type { EffectiveRule, RulePromotion, RuleReports } from '../documents/types.js'
 import { durationMs } from '../forms/duration.js'
-import { globCovers, globMatches, parsedGlobs, type ParsedGlob } from '../forms/path.js'
 import type { Ms, Path, Revision } from '../types.js'
-import { describeWrite, Effect, type PoliciesAtLevel } from './effect.js'
+import { Effect, type PoliciesAtLevel } from './effect.js'
 import { effectiveRules } from './effective.js'
 import { isRolledOut } from './required-plan.js'
 import { appliedByDefault, type ReportTerms } from './terms.js'
@@ -55,22 +54,6 @@ export function findUnpromotable(
     if (path !== undefined) return { path, to }
   }
   return undefined
-}
-
-/** A layout or a section `DEFAULT` acts on its whole folder, so it is excepted only with that. */
-export function isExcepted(promote: RulePromotion, path: Path): boolean {
-  if (!parsedGlobs(promote.except ?? []).some((glob) => globMatches(glob, path))) return false
-  const { setting } = describeWrite(path)
-  return setting?.isForFolder !== true || exceptsAll(promote, setting.below)
-}
-
-export function exceptsFolder(promote: RulePromotion, prefix: string): boolean {
-  const { setting } = describeWrite(prefix.slice(0, -1))
-  return setting !== undefined && exceptsAll(promote, setting.below)
-}
-
-function exceptsAll({ except = [] }: RulePromotion, paths: ParsedGlob): boolean {
-  return parsedGlobs(except).some((glob) => globCovers(glob, paths))
 }
 
 /** Returns the promotions that can take the values of these paths. */

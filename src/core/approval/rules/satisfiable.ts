@@ -16,6 +16,7 @@ import { globMatches, parseGlob } from '../forms/path.js'
 import { isMember, sortedIds, type Governed } from '../governed.js'
 import { limits } from '../limits.js'
 import { reportersGroup } from '../service-scope.js'
+import { couriersGroup } from '../documents/federation.js'
 import type { EffectiveRule, Rule } from '../documents/types.js'
 import type { Id, Path, Tier } from '../types.js'
 import { asksForDeviceBound } from './approvals.js'
@@ -158,7 +159,11 @@ function namedGroups(rule: Rule, featureLevel: number): readonly Id[] {
   const isImplied = (name: Id): boolean =>
     name === reportersGroup && hasFeature(featureLevel, 'impliedReporters')
   const reporters = [...from.filter((name) => !isImplied(name)), ...relays]
-  return [...(rule.propose?.groups ?? []), ...lines.map((line) => line.group), ...reporters]
+  // So the rules for a courier can be approved together with the change that adds it.
+  const mayBeMissing = (name: Id): boolean =>
+    name === couriersGroup && hasFeature(featureLevel, 'wholeImports')
+  const proposers = (rule.propose?.groups ?? []).filter((name) => !mayBeMissing(name))
+  return [...proposers, ...lines.map((line) => line.group), ...reporters]
 }
 
 /** A rule with `propose` allows changes to its paths, so it must require at least their minimum number of approvals. */

@@ -8,19 +8,16 @@
  */
 import { decodeBody } from '../../approval/bodies/decode-body.js'
 import { laterSignature, signatureFormsAt } from '../../approval/bodies/features.js'
-import { followedSince, type FederatedCluster } from '../../approval/documents/federation.js'
+import {
+  followedSince,
+  pathHere,
+  type FederatedCluster,
+} from '../../approval/documents/federation.js'
 import { durationMs } from '../../approval/forms/duration.js'
+import { isId } from '../../approval/forms/shape.js'
+import { limits } from '../../approval/limits.js'
 import { logOriginName } from '../../approval/recovery.js'
-import type {
-  Hex32,
-  Id,
-  Ms,
-  Op,
-  Origin,
-  Path,
-  ProposeBody,
-  Revision,
-} from '../../approval/types.js'
+import type { Hex32, Id, Ms, Op, Origin, ProposeBody, Revision } from '../../approval/types.js'
 import { checkProof, type SeenCosignature } from '../../audit/checkpoint/check-proof.js'
 import { isIncluded } from '../../audit/merkle/verify.js'
 import { MapExtract, recordHashHex } from '../../audit/state-map-proof.js'
@@ -32,7 +29,7 @@ import {
 } from '../../audit/frozen/activation-leaf.js'
 import type { ReceiptExcerpt } from '../../audit/frozen/fields.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
-import { isObject } from '../../../base/unknown-json.js'
+import { isObject, listOf, membersOf } from '../../../base/unknown-json.js'
 import { machineText, originText } from '../../../base/refusals/machine-texts.js'
 import { fromHex } from '../../signing/base64.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
@@ -59,6 +56,8 @@ export interface ProvenOrigin {
   readonly index: Revision
   /** The known keys of its author and sponsor there. */
   readonly authorKeys: readonly Hex32[]
+  /** The ids of its authors there, and in the clusters through which it came there. */
+  readonly authors: readonly Id[]
   /** True if it was rolled back there since. */
   readonly isRolledBack: boolean
   /** How long it has been fully rolled out there. 0 if it was rolled back. */
@@ -106,7 +105,8 @@ export function checkOrigin(claim: OriginClaim): OriginVerdict {
     return refused('ORIGIN_STALE', originText.beforeFollowed, { index, since })
   }
   const isRolledBack = record['state'] === 'ROLLED_BACK'
-  const proven = { body, index, isRolledBack, authorKeys: authorKeys(keys, body), stoodMs: 0 }
+  const writers = { authorKeys: authorKeys(keys, body), authors: authorIds(record, body) }
+  const proven = { body, index, isRolledBack, ...writers, stoodMs: 0 }
   if (isRolledBack) return { kind: 'proven', proven }
   const from = rolledOutAt(record, facts)
   const neededMs = Math.max(durationMs(cluster.after), durationMs(origin.stood))
@@ -154,6 +154,16 @@ function verifyProposal(
 function authorKeys(keys: readonly KnownKey[], author: ProposeBody): readonly Hex32[] {
   const own = keys.filter(({ person }) => person === author.person || person === author.sponsor)
   return [author.keyId, ...own.map(({ keyId }) => keyId)]
+}
+
+/** The signed names come first, so that the nodes there cannot crowd them out. */
+function authorIds(
+  { authorSet, origin }: JsonObject,
+  { person, sponsor }: ProposeBody,
+): readonly Id[] {
+  const named = [person, sponsor, ...listOf(authorSet), ...listOf(membersOf(origin)['authors'])]
+  const ids = named.flatMap((one) => (typeof one === 'string' && isId(one) ? [one] : []))
+  return [...new Set(ids)].slice(0, limits.originAuthorsMax).sort(compareCodeUnits)
 }
 
 export function invalid(why: string): Refused {
@@ -270,7 +280,7 @@ function rolledOutAt({ rollout }: JsonObject, { at }: ActivationFacts): Ms | nul
   return typeof begun === 'number' ? begun : null
 }
 
-/** Maps ops to local paths by the `carry` prefixes, sorted. Ops under no prefix are dropped, as are schema ids. */
+/** Maps ops to local paths by the `carry` prefixes, sorted. Ops that are not carried are dropped, as are schema ids. */
 export function carriedOps(
   ops: readonly Op[],
   { carry }: Pick<FederatedCluster, 'carry'>,
@@ -283,11 +293,6 @@ export function carriedOps(
     return [{ ...rest, path }]
   })
   return carried.sort((a, b) => compareCodeUnits(a.path, b.path))
-}
-
-export function pathHere(path: Path, carry: FederatedCluster['carry']): Path | null {
-  const found = carry.find(({ from }) => path.startsWith(from))
-  return found === undefined ? null : found.to + path.slice(found.from.length)
 }
 
 /** Age of a proof of origin. Exceeded: `ORIGIN_STALE`. See docs/reference/limits.md#proofs-notes-and-trust-policies. */

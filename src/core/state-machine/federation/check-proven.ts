@@ -2,13 +2,15 @@
  * Checks a proposal that comes with proof from another cluster: the proof against that cluster's document, the ops
  * against those activated there, and both against the changes already imported from there.
  */
-import { predates, signatureFormsAt } from '../../approval/bodies/features.js'
+import { hasFeature, predates, signatureFormsAt } from '../../approval/bodies/features.js'
 import { federationPath, type FederatedCluster } from '../../approval/documents/federation.js'
 import { asDocument } from '../../approval/documents/stored.js'
+import { findAccountOwners } from '../../approval/governed.js'
 import type { Hex32, Id, Op, Origin, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
 import { machineText } from '../../../base/refusals/machine-texts.js'
 import { carriedOps, checkOrigin, invalid, type ProvenOrigin } from './check-origin.js'
+import { checkSecrets, isSameImport } from './local-secrets.js'
 import { decodeExcerpt } from '../../audit/frozen/fields.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import { compareCodeUnits } from '../../signing/json.js'
@@ -39,8 +41,11 @@ export function checkForeignProof(
   if (cluster === undefined) {
     return invalid(`there is no document ${federationPath(origin.from)}`)
   }
-  const now = state.logTime
   const level = state.governance.featureLevel
+  const isWhole = hasFeature(level, 'wholeImports')
+  const before = state.changes.get(body.changeId)
+  // The person who adds the secrets has only the courier's proof, which was fresh when the change was opened.
+  const now = before && isSameImport(state, before, body) ? before.openedAt : state.logTime
   const proof = decodeExcerpt(parts.get(origin.proofDigest) ?? null, signatureFormsAt(level))
   if (proof.kind === 'refused') return invalid(proof.why)
   const versions = predates(level, 'unbrokenFederation') ? [] : readVersions(state, origin.from)
@@ -50,14 +55,27 @@ export function checkForeignProof(
   const fault =
     body.kind === 'rollback'
       ? checkFollowed(state, body, origin, proven)
-      : (checkOps(state, body.ops, carriedOps(proven.body.ops, cluster)) ??
+      : (checkCarried(state, body, carriedOps(proven.body.ops, cluster)) ??
         checkNewer(state, body, origin, proven))
   if (fault !== null) return { kind: 'refused', refusal: fault }
+  const source = { from: origin.from, changeId: origin.changeId, index: proven.index }
+  const keyOwners = peopleOf(context, proven.authorKeys)
+  if (!isWhole) return { kind: 'proven', origin: source, authors: keyOwners }
+  // `join` gives a person another key in each cluster, but the same id.
+  const { governance } = state
+  const namesakes = proven.authors.filter((id) => governance.person(id)?.kind === 'human')
+  const requesters = findAccountOwners(governance, proven.body.requestedBy ?? [])
   return {
     kind: 'proven',
-    origin: { from: origin.from, changeId: origin.changeId, index: proven.index },
-    authors: peopleOf(context, proven.authorKeys),
+    origin: { ...source, authors: proven.authors },
+    authors: [...keyOwners, ...namesakes, ...requesters],
   }
+}
+
+function checkCarried(state: State, body: ProposeBody, carried: readonly Op[]): Refusal | null {
+  if (!hasFeature(state.governance, 'wholeImports')) return checkOps(state, body.ops, carried)
+  const plain = (ops: readonly Op[]): readonly Op[] => ops.filter((op) => !('sealed' in op))
+  return checkOps(state, plain(body.ops), plain(carried)) ?? checkSecrets(state, body, carried)
 }
 
 /** The ops must equal the origin's, minus deletions of paths that do not exist here. */

@@ -7,9 +7,9 @@ import { atPath } from '../../approval/forms/path-list.js'
 import {
   requiredPromotions,
   findUnpromotable,
-  isExcepted,
   type Promotion,
 } from '../../approval/rules/promotion.js'
+import { isExcepted } from '../../approval/documents/promote.js'
 import { findMembers } from '../../approval/rules/effect.js'
 import { isRestrictedBy, mayRead, restrictionsAgainst } from '../../approval/read-rights.js'
 import type { Id, Ms, Path, ProposeBody } from '../../approval/types.js'

@@ -5,7 +5,7 @@
 import { isDeploymentPath } from '../../approval/deployment-path.js'
 import type { Person } from '../../approval/documents/types.js'
 import { isRestrictedBy, restrictionsAgainst } from '../../approval/read-rights.js'
-import { isExcepted } from '../../approval/rules/promotion.js'
+import { isExcepted } from '../../approval/documents/promote.js'
 import { differInOneName, serviceScopeOf } from '../../approval/service-scope.js'
 import type { Id, Op, Path, ProposeBody } from '../../approval/types.js'
 import { caches } from '../../../base/caches.js'

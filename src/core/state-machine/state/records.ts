@@ -96,7 +96,13 @@ export interface ChangeRow extends Salted {
   readonly risk?: { readonly digest: Hex32; readonly tier: Tier }
   readonly paths: readonly Path[]
   /** Set for a change with proof from another cluster. `index` is its activation there (feature level 8). */
-  readonly origin?: { readonly from: Id; readonly changeId: Hex16; readonly index: Revision }
+  readonly origin?: {
+    readonly from: Id
+    readonly changeId: Hex16
+    readonly index: Revision
+    /** Its authors there. A cluster that follows this one reads them in the proof (feature level 19). */
+    readonly authors?: readonly Id[]
+  }
   /** Set if the author could not read these paths when they proposed this revision (feature level 16). */
   readonly isBlind?: true
   /** The size of the signed body, if it is above `limits.bodyBytesMax` (feature level 15). */

@@ -12,6 +12,12 @@ function summaryText(summary: RequestSummary, harm: RequestHarm): string {
   return `${errors} of ${requests} failed (${errorShareText(summary)})`
 }
 
+/** The failures, and the time if the program measures it. */
+export function requestSummaryText(summary: RequestSummary): string {
+  const time = summary.typicalMs === undefined ? '' : `, typically in up to ${summary.typicalMs} ms`
+  return summaryText(summary, 'errors') + time
+}
+
 /** Returns the counts behind a finding, as a clause without its full stop. It holds no text of users. */
 export function requestCountsText({ harm = 'errors', ...groups }: ServiceRequests): string {
   const sides = [

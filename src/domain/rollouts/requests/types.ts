@@ -1,12 +1,7 @@
 /** What the requests of a service show about a change (docs/reference/requests.md). */
-import type { Ms, ReadMode } from '../../../core/approval/index.js'
+import type { Ms, ReadMode, RequestSummary } from '../../../core/approval/index.js'
 
-export interface RequestSummary {
-  readonly total: number
-  readonly errors: number
-  /** A typical request took up to this long. Absent if the program does not time its requests. */
-  readonly typicalMs?: number
-}
+export type { RequestSummary }
 
 export type RequestHarm = 'errors' | 'slowness'
 

@@ -167,14 +167,19 @@ const federation: Wording<FederatedCluster> = {
   ),
   carry: items<FederatedCluster['carry'][number]>(
     ({ from }) => from,
-    (from, before, after) => [
-      after === undefined
-        ? clause(`changes to ${from} there are no longer carried to ${before?.to ?? ''}`)
-        : clause(
-            `changes to ${from} there are carried to ${after.to}${insteadOf(before?.to)}`,
-            'access',
-          ),
-    ],
+    (from, before, after) => {
+      if (after === undefined)
+        return [clause(`changes to ${from} there are no longer carried to ${before?.to ?? ''}`)]
+      const moved = `changes to ${from} there are carried to ${after.to}${insteadOf(before?.to)}`
+      const except = names(
+        (globs) => clause(`${globs} will be left out of its changes`),
+        (globs) => clause(`${globs} will no longer be left out of its changes`, 'access'),
+      )
+      return [
+        ...(before?.to === after.to ? [] : [clause(moved, 'access')]),
+        ...except(before?.except, after.except, { before, after }),
+      ]
+    },
   ),
   after: length((before, after = '', growth) =>
     clause(

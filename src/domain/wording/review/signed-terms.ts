@@ -4,14 +4,18 @@
  */
 import {
   clockPath,
+  findLackedSecrets,
   isAbortOnly,
   keepsOldSecret,
   isSealedJson,
   kindOfPath,
+  limits,
   replacedAt,
   replacedBy,
 } from '../../../core/approval/index.js'
-import type { Op, ProposeBody } from '../../../core/approval/index.js'
+import type { Op, OriginReport, ProposeBody } from '../../../core/approval/index.js'
+import { counted } from '../../../base/wording.js'
+import { requestSummaryText } from '../../rollouts/index.js'
 import { membersOf } from '../../../base/unknown-json.js'
 import { lapseTexts } from '../documents/index.js'
 import { canonicalText, sha256OfText, type Json } from '../../../core/signing/index.js'
@@ -62,6 +66,7 @@ const inHeading = 'It is in the heading.'
 const withAuthor = 'It is in the line of the author.'
 const neverChanges = 'A change keeps it in every revision.'
 const inRevisionSentence = 'The sentence about a new revision says it.'
+const ownTerm = 'It has a term of its own.'
 const followsFromId = 'The nodes take only that of the change with this id, which is shown.'
 
 const replacementText =
@@ -225,8 +230,8 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
     compared: ['takes back', json],
   },
   origin: {
-    shown: (origin) =>
-      term(
+    shown: (origin, { body }) => [
+      ...term(
         'origin',
         wordFields(origin, {
           from: escapeLine,
@@ -235,8 +240,13 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
           stood: (stood) => `, active there for ${stood}`,
           // The nodes check the proof when the change is proposed.
           proofDigest: () => ' (verified, except that no other change has written its paths there)',
+          secrets: ownTerm,
+          report: ownTerm,
         }),
       ),
+      ...originReportTerms(origin.report),
+      ...originSecretTerms(body),
+    ],
     compared: ['proven by', json],
   },
 }
@@ -287,6 +297,43 @@ function wordFields<T extends object>(
     const value = membersOf(nested)[field]
     return value === undefined || typeof word === 'string' ? [] : [word(value)]
   })
+}
+
+function originReportTerms(report: OriginReport | undefined): readonly Term[] {
+  if (report === undefined) return []
+  const lines = wordFields(report, {
+    replicas: (counts) =>
+      wordFields(counts, {
+        applied: (count) => `${count} of `,
+        reached: (count) => `${counted(count, 'replica')} ran it, `,
+        failed: (count) => `${count} failed`,
+      }),
+    requests: (requests) => `with the change, ${requestSummaryText(requests)}`,
+    requestsBefore: (requests) => `before it, ${requestSummaryText(requests)}`,
+    leftOut: (paths) =>
+      `not carried${paths.length < limits.originLeftOutMax ? '' : ', perhaps among others'}: ${paths.map(escapeLine).join(', ')}`,
+  })
+  return term(
+    'there',
+    ...(report.replicas === undefined ? ['no replica reported on it'] : []),
+    ...lines,
+    ...(report.replicas !== undefined && report.requests === undefined
+      ? ['no counts of requests']
+      : []),
+    "(the courier's word from when it proposed this; not verified)",
+  )
+}
+
+function originSecretTerms(body: ProposeBody): readonly Term[] {
+  const lacked = new Set(findLackedSecrets(body))
+  return (body.origin?.secrets ?? []).flatMap((path) =>
+    term(
+      'own secret',
+      lacked.has(path)
+        ? phrase`${code(path)} is missing. The change waits until somebody adds it with \`countersign revise --seal\`, which ends all approvals.`
+        : phrase`${code(path)} was added here by ${escapeLine(body.person)}`,
+    ),
+  )
 }
 
 function authorPhrase({ person, sponsor, provenance }: ProposeBody): Phrase {

@@ -104,6 +104,13 @@ const examples: readonly ProposeBody[] = [
       contentDigest: digest,
       stood: '2h',
       proofDigest: digest,
+      secrets: ['/prod/password'],
+      report: {
+        replicas: { reached: 4, applied: 3, failed: 1 },
+        requests: { total: 400, errors: 2, typicalMs: 45 },
+        requestsBefore: { total: 900, errors: 1, typicalMs: 32 },
+        leftOut: ['/prod/url'],
+      },
     },
   }),
 ]
