@@ -509,6 +509,21 @@ tests:
         eval_time: 39m
         exp_samples: []
 
+  - name: a courier falls silent
+    interval: 1m
+    input_series:
+      - series: countersign_courier_trouble{job="countersign", instance="a", source="eu", kind="courier-silent"}
+        values: _x5 1x5
+    promql_expr_test:
+      - expr: count by (alertname, source) (ALERTS{alertname="CountersignCourierTrouble"})
+        eval_time: 3m
+        exp_samples: []
+      - expr: count by (alertname, source) (ALERTS{alertname="CountersignCourierTrouble"})
+        eval_time: 7m
+        exp_samples:
+          - labels: '{alertname="CountersignCourierTrouble", source="eu"}'
+            value: 1
+
   - name: a disk fills up, a backup is overdue, and then its schedule is ended
     interval: 1m
     input_series:

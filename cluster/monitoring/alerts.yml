@@ -165,6 +165,17 @@ groups:
           description: 'Run countersign backup with --max-age on a schedule.'
           runbook_url: 'docs/operating/runbook.md#no-backup-is-scheduled'
 
+  - name: countersign-federation
+    rules:
+      - alert: CountersignCourierTrouble
+        # The nodes have waited already.
+        expr: max without (instance) (countersign_courier_trouble{job="countersign"}) == 1
+        labels: { severity: warning }
+        annotations:
+          summary: 'The courier from {{ $labels.source }} is silent or stuck'
+          description: 'Changes of that cluster are not proposed here. countersign federation status says why.'
+          runbook_url: 'docs/operating/runbook.md#a-courier-is-silent-or-stuck'
+
   - name: countersign-integrity
     rules:
       - alert: CountersignNoise

@@ -109,5 +109,11 @@ export type {
   TrialProgram,
   TriedRevision,
 } from './api/trials.js'
-export { backupAgeMsMax, backupAudienceOf, type BackupReport } from './api/maintenance.js'
+export {
+  backupAgeMsMax,
+  backupAudienceOf,
+  courierAudienceOf,
+  type CourierReport,
+  type BackupReport,
+} from './api/maintenance.js'
 export { digestOfMembers } from './members-digest.js'

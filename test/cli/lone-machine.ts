@@ -131,6 +131,7 @@ export async function loneMachine(
         revision: revision(),
       }),
     getIncident: (id) => read(machine.reads.incident(id), unknown('UNKNOWN_INCIDENT', id)),
+    reportCourier: () => Promise.reject(new Error('A lone machine keeps no record of couriers.')),
     reportBackup: () => Promise.reject(new Error('A lone machine keeps no record of backups.')),
     getHealing: () => Promise.resolve({ value: machine.reads.healing(), revision: revision() }),
     get: (at, { reader } = {}) => read(machine.reads.get(at, reader), unknown('UNKNOWN_PATH', at)),

@@ -22,6 +22,7 @@ import {
   type Route,
   type Surveyed,
 } from '../../tasks/federation/index.js'
+import { reportCourier } from './courier-report.js'
 import { openRoutes, routeHelp } from './routes.js'
 import { failureJson } from '../output.js'
 import type { Session } from '../session.js'
@@ -31,6 +32,7 @@ const lookMs = 10_000
 const retryAfterMs = 10 * 60 * 1000
 /** The shorter wait for a step that only needs the other cluster's nodes to cosign again. */
 const soonMs = 60 * 1000
+const reportEveryMs = 60 * 1000
 /** The other looks cover only the newest changes under each prefix. */
 const newest = { limit: 200 }
 
@@ -114,15 +116,22 @@ function carriedLines(name: string, { cluster }: Followed): readonly string[] {
 }
 
 /** Imports one cluster's due changes. Errors are only reported, so a failed or malicious cluster blocks no other. */
-function importerOf({ environment, output }: Session, route: Route, author: Omit<Author, 'nowMs'>) {
+function importerOf(session: Session, route: Route, author: Omit<Author, 'nowMs'>) {
+  const { environment, output } = session
   const cluster = route.name
   const retryAt = new Map<string, number>()
   const reported = new Set<string>()
   let lookAtAllMs = 0
   let exitCode = 0
+  /** The error code of each step that has failed at its last attempt. */
+  const failedSteps = new Map<string, string>()
+  /** The first error code of the current look, or empty. */
+  let stuck = ''
+  let reportAtMs = 0
 
   /** Returns the exit code of the first failure, or 0. */
   return async function look(): Promise<number> {
+    stuck = ''
     try {
       const followed = await readFollowed(route)
       for (const note of await findOutdated(route, followed))
@@ -142,7 +151,23 @@ function importerOf({ environment, output }: Session, route: Route, author: Omit
         event: error.code === 'ORIGIN_INVALID' ? 'refused' : 'unreachable',
       })
     }
+    await reportIfDue()
     return exitCode
+  }
+
+  async function reportIfDue(): Promise<void> {
+    if (environment.wallMs() < reportAtMs) return
+    reportAtMs = environment.wallMs() + reportEveryMs
+    await reportCourier(session, author, { source: cluster, failure: stuck }).catch(
+      (thrown: unknown) => {
+        const { message } = CountersignError.from(thrown)
+        warn(
+          `no node has noted that the courier from ${cluster} runs. ${message}`,
+          undefined,
+          `${cluster} report`,
+        )
+      },
+    )
   }
 
   /** Returns true if it has taken a step. */
@@ -159,11 +184,15 @@ function importerOf({ environment, output }: Session, route: Route, author: Omit
     const nowMs = environment.wallMs()
     // A new document may fix what has failed under the old one.
     const step = `${followed.modRevision} ${there} ${next}`
+    stuck ||=
+      surveyed.stuck ??
+      (next === 'propose' && lacking.length === 0 ? '' : (failedSteps.get(step) ?? ''))
     if (next === 'none' || nowMs < Math.max(dueAt, retryAt.get(step) ?? 0)) return false
     // Back off after a failure: a receipt is costly for the other cluster, and most failures are permanent.
     retryAt.set(step, nowMs + retryAfterMs)
     try {
       const here = await takeStep(route, followed, surveyed, { ...author, nowMs })
+      failedSteps.delete(step)
       if (here === undefined) return false
       retryAt.delete(step)
       const { changeId, state, kind, title } = here
@@ -179,6 +208,7 @@ function importerOf({ environment, output }: Session, route: Route, author: Omit
         retryAt.set(step, nowMs + soonMs)
         output.note(`${subject} waits until the nodes there have signed its time`)
       } else if (next !== 'propose' || lacking.length > 0) {
+        failedSteps.set(step, error.code)
         fail(subject, error, { event: 'refused', there })
       }
       return false
@@ -187,16 +217,17 @@ function importerOf({ environment, output }: Session, route: Route, author: Omit
 
   function fail(subject: string, error: CountersignError, event: object): void {
     exitCode ||= errorTable[error.code].exit
+    stuck ||= error.code
     const key = 'there' in event ? `${subject} ${error.code}` : subject
     const line = `${subject}: ${plainWords(error.message)} (${error.code})`
     warn(line, { ...event, error: failureJson(error) }, key)
   }
 
   /** Reports each problem once, however often it is retried. */
-  function warn(line: string, event: object, key: string = line): void {
+  function warn(line: string, event: object | undefined, key: string = line): void {
     if (reported.has(key)) return
     reported.add(key)
     output.warn(escapeLine(line))
-    output.result({ ...event, cluster }, () => [])
+    if (event !== undefined) output.result({ ...event, cluster }, () => [])
   }
 }

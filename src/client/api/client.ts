@@ -344,6 +344,9 @@ export function openClient(options: ConnectOptions): OpenedClient {
 
     notAfter: async () => (await signingTime.now()) + messageLifeMs,
     status,
+    async reportCourier(address, report, callOptions) {
+      await ask(clusterMethods.reportCourier, report, address, callOptions)
+    },
     async reportBackup(address, report, callOptions) {
       await ask(clusterMethods.reportBackup, report, address, callOptions)
     },

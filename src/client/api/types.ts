@@ -43,6 +43,7 @@ import type { ReadAs } from './read-token.js'
 import type { ReceiptLevel } from '../../core/audit/receipt/index.js'
 import type {
   BackupReport,
+  CourierReport,
   GetCheckpointResponse,
   ListSignalsResponse,
   ReportRequest,
@@ -431,6 +432,12 @@ export interface CountersignClient {
   notAfter(): Promise<Ms>
   /** Returns the status of the node at `address`, or of the first node that answers. Needs no leader. */
   status(address?: string, options?: CallOptions): Promise<StatusView>
+  /** Tells one node that a courier runs, and what it cannot do. */
+  reportCourier(
+    address: string,
+    report: CourierReport & { readonly token: string },
+    options?: CallOptions,
+  ): Promise<void>
   /** Tells one node how a backup went. */
   reportBackup(
     address: string,

@@ -27,6 +27,8 @@ export interface Dependencies {
   readonly dependsOn: readonly Hex16[]
   /** Set if it cannot be proposed yet. */
   readonly note?: string
+  /** Only people here can end that wait. */
+  readonly needsPeople?: boolean
 }
 
 /** Reports whether the local path has the value of a write there, or one that people have written since. */
@@ -61,11 +63,12 @@ export async function findDependencies(context: Context): Promise<Dependencies> 
   const needs = [...dependsOn.map((changeId) => ({ changeId })), ...asserted]
   const found = await mapInGroups(needs, (need) => findLocal(context, need))
   const ids = [...new Set(found.flatMap((one) => one.dependsOn))]
+  const needsPeople = ids.length > limits.dependsOnMax || found.some((one) => one.needsPeople)
   const tooMany = `it depends on more than ${limits.dependsOnMax} changes. Propose it by hand`
   const note =
     found.find((one) => one.note !== undefined)?.note ??
     (ids.length > limits.dependsOnMax ? tooMany : undefined)
-  return note === undefined ? { dependsOn: ids } : { dependsOn: [], note }
+  return note === undefined ? { dependsOn: ids } : { dependsOn: [], note, needsPeople }
 }
 
 const met: Dependencies = { dependsOn: [] }
@@ -78,11 +81,16 @@ async function findLocal(context: Context, need: Need): Promise<Dependencies> {
   const depends = `it depends on ${other === undefined ? 'a change' : shortId(other.changeId)} there`
   const paths = need.paths ?? other?.paths
   if (paths === undefined)
-    return { ...met, note: `${depends} that the courier may not read. Propose it by hand` }
+    return {
+      ...met,
+      note: `${depends} that the courier may not read. Propose it by hand`,
+      needsPeople: true,
+    }
   // Each cluster has its own members.
   if (other?.kind === 'identity' || other?.kind === 'node') return met
 
   const carried = paths.filter((path) => pathHere(path, carry) !== null)
+  let isDeclined = false
   if (carried.length === 0) {
     // What was promoted from staging has done its work there.
     const targets = await findPromotionTargets(route.there, paths)
@@ -90,6 +98,7 @@ async function findLocal(context: Context, need: Need): Promise<Dependencies> {
   } else if (other?.state === 'ACTIVE') {
     const { nextId, state } = await proposalsOf(route, other.changeId, 'carry')
     if (isAlive(state)) return { dependsOn: [nextId] }
+    isDeclined = state !== undefined
   }
   const own = new Set(change.paths)
   const asked = (carried.length > 0 ? carried : paths).filter((path) => !own.has(path))
@@ -97,7 +106,11 @@ async function findLocal(context: Context, need: Need): Promise<Dependencies> {
   if (missing.length === 0) return met
   const why = carried.length > 0 ? 'has not come here' : 'is not carried'
   const waits = `It waits until that comes, or people set ${firstFew(missing, pathsNamedMax)} here`
-  return { ...met, note: `${depends}, which ${why}. ${waits}` }
+  return {
+    ...met,
+    note: `${depends}, which ${why}. ${waits}`,
+    needsPeople: carried.length === 0 || isDeclined,
+  }
 }
 
 /** A path that is not carried is looked for where it would be without `except`, or else under its own name. */

@@ -26,6 +26,8 @@ export interface Surveyed extends Standing {
   readonly dependsOn?: readonly Hex16[]
   /** It waits for another change, so a step for that one may free it. */
   readonly isBehind?: true
+  /** It gets no proposal until people here have set a path. */
+  readonly stuck?: 'DEP_NOT_READY' | 'SECRET_MISSING'
 }
 
 /** Lists the followed cluster's changes in the order of their activation, each with its next step. */
@@ -123,24 +125,31 @@ async function holdBack(
     // The whole would overwrite what people have set, with values that are replaced in part.
     if (one.kept.length < one.there.paths.length && one.lacking.length === 0) return held(setByHand)
     const aboutSecrets = noteOnSecrets(one)
-    if (aboutSecrets !== undefined) return held(aboutSecrets)
+    if (aboutSecrets !== undefined)
+      return { ...held(aboutSecrets), ...(one.lacking.length > 0 && { stuck: 'SECRET_MISSING' }) }
     const [earlier] = one.there.paths.flatMap((path) => unfinished.get(path) ?? [])
     if (earlier !== undefined)
       return {
         ...held(`it waits for ${shortId(earlier)}, which wrote one of its paths before it`),
         isBehind: true,
       }
-    const { dependsOn, note } = await findDependencies({
+    const { dependsOn, note, needsPeople } = await findDependencies({
       route,
       carry,
       change: one.there,
       isSettled,
     }).catch((thrown: unknown) => ({
+      needsPeople: true,
       dependsOn: [],
       note: `what it depends on cannot be read: ${CountersignError.from(thrown).message}`,
     }))
     if (note === undefined) return { ...one, dependsOn }
-    return one.lacking.length === 0 ? held(setByHand) : { ...held(note), isBehind: true }
+    if (one.lacking.length === 0) return held(setByHand)
+    return {
+      ...held(note),
+      isBehind: true,
+      ...(needsPeople === true && { stuck: 'DEP_NOT_READY' }),
+    }
   }
   const decided: Surveyed[] = []
   for (const one of all) {

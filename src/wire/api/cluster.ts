@@ -25,7 +25,7 @@ import {
   type Codec,
 } from './message.js'
 import { ongoingIncident } from './incidents.js'
-import { maintenance, reportBackup } from './maintenance.js'
+import { maintenance, reportBackup, reportCourier } from './maintenance.js'
 import { readerFinding } from './readers.js'
 import { runningRollout } from './rollout.js'
 import { isChangeState } from './values.js'
@@ -252,6 +252,7 @@ export const clusterMethods = {
     status,
   ),
   reportBackup,
+  reportCourier,
   getHealing: unary(
     'Cluster/GetHealing',
     request(() => v1.GetHealingRequest, { local: flag }),

@@ -29,6 +29,16 @@ export function backupAudienceOf({ outcome, tookMs, maxAgeMs, failure }: BackupR
   return `backup:${sha256OfText([outcome, tookMs, maxAgeMs, failure].join(' '))}`
 }
 
+export interface CourierReport {
+  readonly source: string
+  /** An error code, or empty. */
+  readonly failure: string
+}
+
+export function courierAudienceOf({ source, failure }: CourierReport): string {
+  return `courier:${sha256OfText(`${source} ${failure}`)}`
+}
+
 const v1 = countersign.v1
 
 export const diskUsage = message(() => v1.DiskUsage, {
@@ -66,4 +76,10 @@ export const reportBackup = unary(
     token: text,
   }),
   answer(() => v1.ReportBackupResponse, {}),
+)
+
+export const reportCourier = unary(
+  'Cluster/ReportCourier',
+  request(() => v1.ReportCourierRequest, { source: text, failure: text, token: text }),
+  answer(() => v1.ReportCourierResponse, {}),
 )

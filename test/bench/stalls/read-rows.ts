@@ -6,7 +6,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Client, credentials } from '@grpc/grpc-js'
 import type { WatchEvent } from '../../../src/client/api/index.js'
 import { composeReadToken } from '../../../src/client/api/read-token.js'
-import { backupAudienceOf } from '../../../src/wire/index.js'
+import { ignoring } from '../../../src/base/failures.js'
+import { backupAudienceOf, courierAudienceOf } from '../../../src/wire/index.js'
 import { busyPath, largePath, largePrefix, oldPath, smallPath } from './large-state.js'
 import type { Row, ClusterDriver } from './cluster-driver.js'
 
@@ -135,6 +136,22 @@ export const rpcRows: readonly Row[] = [
     client.signals(leader.client, { name: 'errors', samples: 720 }),
   ),
   rpc('Cluster.Status', 'of the leader', ({ client, leader }) => client.status(leader.client)),
+  rpc(
+    'Cluster.ReportCourier',
+    'for a cluster that is not followed',
+    ({ client, leader, people }) => {
+      const report = { source: 'eu', failure: '' }
+      const token = composeReadToken({
+        clusterId: people.clusterId,
+        person: 'alice',
+        signer: people.signers.alice,
+        audience: courierAudienceOf(report),
+      })
+      return client
+        .reportCourier(leader.client, { ...report, token })
+        .catch(ignoring('MALFORMED_REQUEST'))
+    },
+  ),
   {
     name: 'Cluster.ReportBackup: one, and a round of maintenance',
     covers: ['Cluster.ReportBackup', 'maintenance'],

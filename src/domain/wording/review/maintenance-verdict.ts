@@ -24,6 +24,8 @@ const warnings = {
   lagging: ['The follower % stays far behind.', 'a-follower-falls-behind'],
   webhook: ['The webhook % misses notifications.', 'webhooks-are-not-delivered'],
   'log-lines-lost': ['The log output of % loses lines.', 'log-lines-are-lost'],
+  'courier-silent': ['The courier from % is silent.', 'a-courier-is-silent-or-stuck'],
+  'courier-stuck': ['The courier from % is stuck.', 'a-courier-is-silent-or-stuck'],
   'rollout-held': ['The rollout of change % does not move on.', 'a-rollout-is-held'],
   'emergency-overdue': ['The emergency change % was not ratified in time.', 'emergency-change'],
 } as const

@@ -276,6 +276,16 @@ export const metricCatalogue = {
     '1 if a schedule has no verified backup within its `--max-age`.',
     perSchedule(isBackupOverdue),
   ),
+  countersign_courier_trouble: gauge(
+    '1 while the courier from a followed cluster is silent or stuck. Absent otherwise.',
+    by(
+      ['source', 'kind'],
+      ({ maintenance }) =>
+        maintenance?.warnings
+          .filter(({ kind }) => kind === 'courier-silent' || kind === 'courier-stuck')
+          .map(({ kind, subject }) => [1, subject, kind]) ?? [],
+    ),
+  ),
   countersign_raft_persist_seconds: histogram(
     'Time until a log write is durable on this disk.',
     'persist',

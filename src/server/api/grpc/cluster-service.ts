@@ -31,6 +31,13 @@ export function clusterService(
       await context.maintenance.backups.report(report, token)
       return {}
     }),
+    reportCourier: unary(context, clusterMethods.reportCourier, ({ token, ...report }) => {
+      if (context.maintenance === undefined) {
+        throw new CountersignError('MALFORMED_REQUEST', 'This server keeps no record of couriers.')
+      }
+      context.maintenance.couriers.report(report, token)
+      return Promise.resolve({})
+    }),
     getHealing: unary(context, clusterMethods.getHealing, async (request) => {
       const { value, revision } = await node.read(fields.consistency(request), (reads) =>
         reads.healing(),

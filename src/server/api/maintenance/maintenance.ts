@@ -4,6 +4,7 @@ import { ignoreFailure } from '../../../base/failures.js'
 import type { PeerLink } from '../../node/ports/index.js'
 import type { DiskUsage, MaintenanceView, StatusView } from '../../../domain/queries/index.js'
 import { Backups, type BackupsOptions } from './backups.js'
+import { Couriers } from './couriers.js'
 import { Warnings, type WarningFacts } from './warnings.js'
 
 interface MaintenanceOptions extends BackupsOptions {
@@ -21,6 +22,7 @@ const askEveryMs = 60_000
 
 export class Maintenance {
   readonly backups: Backups
+  readonly couriers: Couriers
   readonly #options: MaintenanceOptions
   readonly #warnings = new Warnings()
   readonly #answeredAtMs = new Map<string, number>()
@@ -29,6 +31,7 @@ export class Maintenance {
   constructor(options: MaintenanceOptions) {
     this.#options = options
     this.backups = new Backups(options)
+    this.couriers = new Couriers(options)
   }
 
   view(): MaintenanceView {
@@ -45,7 +48,7 @@ export class Maintenance {
   start(askNode: AskNode): void {
     this.#timer = setInterval(() => {
       const facts = this.#options.facts()
-      this.#warnings.update(facts, performance.now())
+      this.#warnings.update({ ...facts, couriers: this.couriers.facts() }, performance.now())
       // The next round repeats what fails.
       this.backups.save().catch(ignoreFailure)
       for (const link of facts.status.links) {

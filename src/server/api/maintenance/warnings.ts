@@ -3,11 +3,13 @@ import { shortId } from '../../../base/short-id.js'
 import type { WarningKind } from '../../../domain/wording/review/index.js'
 import type { NodeStatus, WebhookFacts } from '../../node/ports/index.js'
 import type { NodeWarning } from '../../../domain/queries/index.js'
+import type { CourierFacts } from './couriers.js'
 
 export interface WarningFacts {
   readonly status: NodeStatus
   readonly webhooks: readonly WebhookFacts[]
   readonly logLinesLost: number
+  readonly couriers?: readonly CourierFacts[]
 }
 
 type Condition = readonly [kind: WarningKind, subject: string, afterMs: number]
@@ -30,6 +32,7 @@ export class Warnings {
     for (const [kind, subject, afterMs] of [
       ...this.#losses(facts, nowMs),
       ...conditionsIn(facts.status),
+      ...conditionsOfCouriers(facts),
     ]) {
       const key = `${kind} ${subject}`
       const beganMs = this.#since.get(key) ?? nowMs
@@ -78,6 +81,15 @@ function* conditionsIn({
   }
   for (const { changeId, state } of machine.rollouts) {
     if (state === 'held') yield ['rollout-held', shortId(changeId), 30 * minute]
+  }
+}
+
+function* conditionsOfCouriers({ status, couriers = [] }: WarningFacts): Generator<Condition> {
+  // A node that is not ready takes no reports.
+  if (!status.ready) return
+  for (const { source, state } of couriers) {
+    if (state === 'silent') yield ['courier-silent', source, 5 * minute]
+    if (state === 'stuck') yield ['courier-stuck', source, 15 * minute]
   }
 }
 

@@ -212,6 +212,7 @@ function methodsFor({ changeIds, last, prefixes, paths, messages }: Subjects): T
           'Audit/GetCheckpoint',
           'Cluster/GetHealing',
           'Cluster/ReportBackup',
+          'Cluster/ReportCourier',
           'Signals/List',
           'Signals/Post',
           'Invitations/GetFiles',

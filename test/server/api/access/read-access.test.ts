@@ -101,6 +101,7 @@ const others = [
   'comment',
   'report',
   'reportBackup',
+  'reportCourier',
   'getCheckpoint',
 ]
 
