@@ -12,6 +12,8 @@ export class StaticLog {
   entries: readonly Uint8Array[]
   /** The contents of commands to which leaves refer by digest. */
   readonly parts = new Map<string, Uint8Array>()
+  /** The proof of a cluster's nodes. */
+  nodes: Uint8Array | null = null
   /** A hook that replaces the normal answer when it returns true. */
   instead: Misbehaviour = () => false
   readonly asked: string[] = []
@@ -44,6 +46,7 @@ export class StaticLog {
   /** Returns a file of the log, or null. Partial tiles exist only at the checkpoint's size. */
   #bytesAt(path: string): Buffer | null {
     if (path === 'checkpoint') return Buffer.from(this.checkpoint)
+    if (path === 'nodes') return this.nodes && Buffer.from(this.nodes)
     if (path.startsWith('parts/')) {
       const part = this.parts.get(path.slice('parts/'.length))
       return part === undefined ? null : Buffer.from(part)

@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { shortOrigin } from '../../core/audit/index.js'
+import { policyFor } from '../../core/audit/receipt/index.js'
 import { toHex } from '../../core/signing/index.js'
 import { checkTiles } from '../../server/storage/index.js'
 import { resolveMirror, resolveTrustPolicy } from './trust.js'
@@ -8,6 +9,7 @@ import {
   cosignatureJson,
   cosignatureLine,
   findingLine,
+  mirroredNodes,
   openMirror,
 } from '../../tasks/verify-log/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -16,7 +18,7 @@ import { escapeLine } from '../terminal-text.js'
 export function define(command: Command, open: OpenSession): void {
   command
     .argument('[mirror]', 'folder made by `countersign audit monitor` (default: <dir>/mirror)')
-    .option('--policy <file>', 'trust policy (default: a majority of the founding nodes)')
+    .option('--policy <file>', 'trust policy (default: a majority of the nodes of the cluster)')
     .addHelpText('after', remarks)
     .action(async (named: string | undefined, options: { readonly policy?: string }) => {
       const session = open()
@@ -25,7 +27,8 @@ export function define(command: Command, open: OpenSession): void {
       const mirror = await openMirror(resolveMirror(session, named))
       const directory = named ?? mirror.directory
       const { checkpoint, tiles } = mirror
-      const { findings, cosignatures } = accepted(mirror, policy, `${directory}/checkpoint`)
+      const signers = policyFor(checkpoint, policy, await mirroredNodes(mirror.directory))
+      const { findings, cosignatures } = accepted(mirror, signers, `${directory}/checkpoint`)
       await checkTiles(tiles, checkpoint.root, (entries) => {
         output.progress(`${entries} of ${checkpoint.size} entries checked`)
       })

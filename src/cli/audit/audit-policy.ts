@@ -14,7 +14,10 @@ import {
 } from '../../core/audit/index.js'
 import type { RestoreDocument } from '../../core/audit/receipt/index.js'
 import { decodeVerifierKey, verifyStrict, type VerifierKey } from '../../core/signing/index.js'
-import { resolveGenesis } from './trust.js'
+import { policyOfCurrentNodes, resolveGenesis } from './trust.js'
+import { CountersignError } from '../../base/errors.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, unlessRefused } from '../../base/failures.js'
 import { readRestoreFile } from '../../tasks/backups/index.js'
@@ -44,10 +47,13 @@ export function define(command: Command, open: OpenSession): void {
       const named = file === undefined ? (await session.cluster()).restores : []
       const restored =
         restore === undefined ? null : await readTrustedRestore(resolve(restore), decoded, named)
-      const ofNodes = policyOfNodes(
-        logOriginName(genesis, clusterId, restored?.body.epoch),
-        restored?.body.nodes ?? genesis.nodes,
-      )
+      const current = (file ?? restore) === undefined ? await readCurrentPolicy(session) : null
+      const ofNodes =
+        current ??
+        policyOfNodes(
+          logOriginName(genesis, clusterId, restored?.body.epoch),
+          restored?.body.nodes ?? genesis.nodes,
+        )
       const policy = renderTrustPolicy({
         ...(keys.length === 0 ? ofNodes : withExternalWitnesses(ofNodes, keys)),
         ...(restored && { restores: [restored.name] }),
@@ -61,14 +67,28 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-The policy requires cosignatures from a majority of the founding nodes. With
---witness it also requires a majority of the witnesses.
+The policy requires cosignatures from a majority of the current nodes, which are
+verified from genesis. With --genesis or --restore no node is asked, and it lists
+the first nodes. With --witness it also requires a majority of the witnesses.
 
-Nodes that joined later are not listed. Add their keys to the file, or verify
-receipts with --genesis, which follows changes of the nodes.
+Verifiers follow later changes of the nodes, so the file stays valid.
 
 With --restore the policy believes that restore, so take the file only from the
 cluster's operators.`
+
+/** Returns null if no node proves them. A policy of the founding nodes then leads to them as well. */
+async function readCurrentPolicy(session: Session): Promise<TrustPolicy | null> {
+  try {
+    return await policyOfCurrentNodes(session)
+  } catch (thrown) {
+    if (!(thrown instanceof CountersignError)) throw thrown
+    const why = `${thrown.code}: ${escapeLine(thrown.message)}`
+    session.output.warn(
+      `This lists the founding nodes, because the current ones are not known. ${why}`,
+    )
+    return null
+  }
+}
 
 /**
  * Reads a restore document. `named` lists the restores that the cluster folder trusts. Any other restore needs enough

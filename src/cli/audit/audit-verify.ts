@@ -6,6 +6,7 @@ import {
   type Finding,
   type ProofFile,
   type ProofReport,
+  type TrustPolicy,
   type Verdict,
 } from '../../core/audit/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
@@ -13,6 +14,7 @@ import { CountersignError } from '../../base/errors.js'
 import { textBytes } from '../../base/text.js'
 import {
   looksLikeReceipt,
+  policyFor,
   receiptBytesMax,
   type ReceiptLevel,
 } from '../../core/audit/receipt/index.js'
@@ -27,12 +29,19 @@ import {
   findingLine,
   looksLikeDivergence,
   looksLikeStateProof,
+  mirroredNodes,
   provenStateLine,
   reasonOf,
 } from '../../tasks/verify-log/index.js'
 import type { ScopeTexts } from '../../tasks/evidence/index.js'
 import { evidenceFolderAt, verifyEvidenceFolder } from './evidence.js'
-import { resolveGenesis, resolveTrust, resolveTrustPolicy, type TrustFlags } from './trust.js'
+import {
+  resolveGenesis,
+  resolveMirror,
+  resolveTrust,
+  resolveTrustPolicy,
+  type TrustFlags,
+} from './trust.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'
@@ -166,18 +175,24 @@ async function verifyProof(
     )
   }
   const hash = leaf === undefined ? null : leafHash(await readJsonBytes(session.resolve(leaf)))
-  const report = checkProof(proof.value, trusted, hash)
+  const report = checkProof(proof.value, trusted(proof.value.checkpoint), hash)
   printReport(session, name, report, resultOf(proof.value, report, hash), () => proofLines(report))
 }
 
-async function trustedBy(session: Session, { policy, genesis, level }: Options) {
+/** A proof file does not show how the nodes have changed, but the mirror in the cluster folder does. */
+async function trustedBy(
+  session: Session,
+  { policy, genesis, level }: Options,
+): Promise<(checkpoint: ProofFile['checkpoint']) => TrustPolicy> {
   if (genesis !== undefined || level !== undefined) {
     throw usage(
       'A proof file is verified with a trust policy, not with --genesis or --level.',
       'Use `--policy <file>`.',
     )
   }
-  return resolveTrustPolicy(session, policy, { isOnline: false })
+  const trusted = await resolveTrustPolicy(session, policy, { isOnline: false })
+  const nodes = policy === undefined ? await mirroredNodes(resolveMirror(session, undefined)) : null
+  return (checkpoint) => policyFor(checkpoint, trusted, nodes)
 }
 
 /** Prints the report, or throws if the file is not valid. `lines` is called only for a valid file. */

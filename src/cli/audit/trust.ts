@@ -72,8 +72,7 @@ export async function resolveTrustPolicy(
   const by = escapeLine(path.join(directory, 'genesis.json'))
   if (isOnline) {
     try {
-      const client = await session.client({ proven: true, local: true })
-      const { policy } = await trustedLogAt(client, await session.cluster())
+      const policy = await policyOfCurrentNodes(session)
       output.note(`Trusting a majority of the current nodes, verified with ${by}`)
       return policy
     } catch (thrown) {
@@ -83,6 +82,12 @@ export async function resolveTrustPolicy(
   }
   output.note(`Trusting a majority of the founding nodes in ${by}`)
   return policyOfNodes(logOriginName(genesis, clusterId), genesis.nodes)
+}
+
+/** Asks any node, and verifies its answer against genesis. */
+export async function policyOfCurrentNodes(session: Session): Promise<TrustPolicy> {
+  const client = await session.client({ proven: true, local: true })
+  return (await trustedLogAt(client, await session.cluster())).policy
 }
 
 /** Returns the log URL of the node with the largest checkpoint, because other nodes may be partitioned. */

@@ -1,8 +1,14 @@
 import type { Command } from 'commander'
 import { decodeLeaf } from '../../core/audit/index.js'
+import { policyFor } from '../../core/audit/receipt/index.js'
 import { CountersignError, systemCodeOf } from '../../base/errors.js'
 import { toHex } from '../../core/signing/index.js'
-import { logAddress, type TrustedLog } from '../../tasks/verify-log/index.js'
+import {
+  fetchLaterNodes,
+  logAddress,
+  LogClient,
+  type TrustedLog,
+} from '../../tasks/verify-log/index.js'
 import { logAccessOf, readTrustPolicy } from '../audit/trust.js'
 import {
   askNodes,
@@ -179,10 +185,13 @@ async function planCopy(
   const given =
     options.policy === undefined ? undefined : await logOfPolicy(session, options.policy)
   const isAdvisory = from !== undefined
-  const target =
-    isAdvisory && given
-      ? noAnswers
-      : await askNodes(nodeAccess(session, await session.cluster()), { given, isAdvisory, signal })
+  if (isAdvisory && given) return { from, target: noAnswers, log: given }
+  const request = {
+    given: given && (await withLatestNodes(session, given, signal)),
+    isAdvisory,
+    signal,
+  }
+  const target = await askNodes(nodeAccess(session, await session.cluster()), request)
   const log = target.answers[0] ?? given
   if (log === undefined) throw target.failure ?? noNode()
   return { from, target, log }
@@ -228,6 +237,33 @@ async function logOfPolicy(session: Session, file: string): Promise<TrustedLog> 
   const [, epoch = '0'] = /\/epoch\/(\d+)$/.exec(policy.logs[0]?.key.name ?? '') ?? []
   const { nodes } = await session.cluster()
   return { policy, epoch: Number(epoch), voters: nodes.map(({ id }) => id) }
+}
+
+/** The nodes are asked for their checkpoints before anything is copied, so the policy must know today's nodes by then. */
+async function withLatestNodes(
+  session: Session,
+  log: TrustedLog,
+  signal: AbortSignal,
+): Promise<TrustedLog> {
+  const { nodes } = await session.cluster()
+  const origin = log.policy.logs[0]?.key.name ?? ''
+  const asking = {
+    signal,
+    wait: () => Promise.resolve(),
+    timeoutMs: session.eachNodeMs,
+    isImpatient: true,
+    access: logAccessOf(session),
+  }
+  const proofs = await Promise.all(
+    nodes.map(({ status }) => {
+      const client = new LogClient({ ...asking, url: `http://${status}/tlog` })
+      return fetchLaterNodes(client, null, { origin, policy: log.policy })
+    }),
+  )
+  const [longest = null] = proofs
+    .filter((proof) => proof !== null)
+    .sort((a, b) => b.members.length - a.members.length)
+  return { ...log, policy: policyFor({ origin }, log.policy, longest) }
 }
 
 function noNode(): CountersignError {

@@ -85,8 +85,8 @@ is lost, create a new witness with a new key. --passphrase-file encrypts the
 key.
 
 --genesis adds the audit log of a cluster, with the log keys of its founding
-nodes. Give the verifier key to the operators of the cluster. They add it to the
-configuration of every node.`
+nodes. The witness learns later ones by itself. Give the verifier key to the
+operators of the cluster. They add it to the configuration of every node.`
 
 function forNodes(vkey: string, listen: string): readonly string[] {
   const witnesses = [{ key: vkey, url: `http://${listen}` }]

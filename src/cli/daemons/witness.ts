@@ -38,9 +38,10 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Serves two routes over plain HTTP:
+Serves these routes over plain HTTP:
   POST <prefix>/add-checkpoint
   GET  <prefix>/<hex sha256(origin)>/checkpoint
+  GET, POST <prefix>/<hex sha256(origin)>/nodes
 Prints each cosignature on stdout. Stops on SIGTERM or SIGINT.
 
 The operators of a log must not run its witness.`

@@ -101,12 +101,19 @@ export interface ReplicaOptions {
   readonly switched?: ((to: RestoreSwitch) => void) | undefined
 }
 
+/** The trusted signers of the next checkpoints. */
+interface Signers {
+  readonly policy: TrustPolicy
+  /** The size of the log in the receipt that names them, or 0 without one. */
+  readonly size: bigint
+}
+
 interface StoredState {
   readonly view: View
   readonly skipped: SkippedChanges
   readonly restore: string | null
   readonly log: KnownLog
-  readonly signers: TrustPolicy
+  readonly signers: Signers
   readonly confirmed: Confirmed | null
 }
 
@@ -119,8 +126,7 @@ export class Replica {
   #restore: string | null
   readonly #store: EdgeStore
   #log: KnownLog
-  /** The trusted signers of the next checkpoints. */
-  #signers: TrustPolicy
+  #signers: Signers
   #confirmed: Confirmed | null
   /** A certified checkpoint that the view has not caught up with yet. */
   #next: Confirmed | null = null
@@ -166,7 +172,7 @@ export class Replica {
       skipped,
       restore,
       log: new KnownLog(steps, tip && checkpointOf(readJson(tip) as StoredCheckpoint)),
-      signers: (latest && provenSigners(receiptIn(latest), own)) ?? known,
+      signers: (latest && signersIn(receiptIn(latest), own)) ?? { policy: known, size: 0n },
       confirmed: confirmed && readConfirmed(confirmed),
     })
   }
@@ -243,9 +249,9 @@ export class Replica {
         if (timeSlices.isSpent(bytes.length)) await timeSlices.next()
         const receipt = receiptIn(bytes)
         invariant('proof' in receipt, 'The receipt of an activation has no proof.')
-        const signers = provenSigners(receipt, this.#trust)
+        const signers = signersIn(receipt, this.#trust)
         invariant(signers !== null, 'A verified receipt belongs to another cluster.')
-        const certified = certifiedBy(signers, receipt.proof)
+        const certified = certifiedBy(signers.policy, receipt.proof)
         pushAll(this.#unwritten, stepRecords(await this.#log.take(certified, true, proofs)))
         const batch = withDelivery(given, deliveryIn(receipt, given.changeId))
         applied.push(batch)
@@ -254,7 +260,8 @@ export class Replica {
         if (batch.revision >= this.view.revision || (await this.receipt(batch.changeId)) === null) {
           pushAll(records, receiptRecords(batch, bytes))
         }
-        if (this.#log.tip === certified) this.#signers = signers
+        // Not the tip of the log, which a poll may have moved past a change of the nodes already.
+        if (signers.size >= this.#signers.size) this.#signers = signers
       }
       await this.#write(records)
       const revision = applied[0]?.revision ?? 0
@@ -286,7 +293,7 @@ export class Replica {
       const told = [...proofs].map(([id, file]) => [id, pathsIn(receiptIn(file))] as const)
       const restored = { revision, at: begun.logTime, told, ...this.view.restoredWith(entries) }
       const latest = receipts.get(newestOf(entries))
-      const signers = latest === undefined ? null : provenSigners(receiptIn(latest), this.#trust)
+      const signers = latest === undefined ? null : signersIn(receiptIn(latest), this.#trust)
       invariant(signers !== null, 'A verified receipt belongs to another cluster.')
       await this.#store.write([
         ...(await logDeletions(this.#store)),
@@ -312,7 +319,7 @@ export class Replica {
    */
   checkpoint(note: Uint8Array, revision: number, proofs: Proofs): Promise<void> {
     return this.#enqueue(async () => {
-      const certified = certifiedCheckpoint(this.#signers, note)
+      const certified = certifiedCheckpoint(this.#signers.policy, note)
       pushAll(this.#unwritten, stepRecords(await this.#log.take(certified, false, proofs)))
       await this.#write([])
       // Ignore the checkpoint of an upstream that is behind.
@@ -375,6 +382,11 @@ export class Replica {
 
 export function stillLoading(): CountersignError {
   return failure('NODE_STARTING', 'This edge does not have the full configuration yet.')
+}
+
+function signersIn(file: Parameters<typeof provenSigners>[0], trust: Trust): Signers | null {
+  const policy = provenSigners(file, trust)
+  return policy && { policy, size: 'proof' in file ? file.proof.checkpoint.size : 0n }
 }
 
 async function logDeletions(store: EdgeStore): Promise<readonly EdgeRecord[]> {

@@ -1,4 +1,4 @@
-/** Serves the two endpoints of C2SP tlog-witness over plain HTTP. TLS is left to a proxy. */
+/** Serves the two endpoints of C2SP tlog-witness, and one for a cluster's new nodes, over plain HTTP. TLS is left to a proxy. */
 import Fastify, { type FastifyInstance } from 'fastify'
 import {
   answerSubmission,
@@ -12,11 +12,13 @@ import {
   type Witnessed,
   type WitnessedLog,
 } from '../../core/audit/index.js'
+import { nodesProofBytesMax, nodesProofName } from '../../core/audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { membersOf } from '../../base/unknown-json.js'
-import { renderNote, sha256OfText, toHex } from '../../core/signing/index.js'
+import { encodeVerifierKey, renderNote, sha256OfText, toHex } from '../../core/signing/index.js'
 import type { WitnessState } from '../../server/storage/index.js'
 import { badInput } from '../../base/failures.js'
+import { KnownLogs } from './known-logs.js'
 
 /** Connections. Enough for many logs. Exceeded: the new one is closed. See docs/reference/limits.md#witness-port. */
 const connectionsMax = 256
@@ -71,6 +73,7 @@ export function createWitnessServer(options: WitnessServerOptions): FastifyInsta
       return reply.send(checkpoint)
     },
   )
+  addNodesRoutes(server, options)
   server.setNotFoundHandler(async (_request, reply) =>
     reply.code(404).type(textType).send('there is nothing at this address\n'),
   )
@@ -81,6 +84,25 @@ export function createWitnessServer(options: WitnessServerOptions): FastifyInsta
     return reply.code(status).type(textType).send(`${why}\n`)
   })
   return server
+}
+
+/** The proof needs no authentication, because only the nodes that the witness knows can sign it. */
+function addNodesRoutes(server: FastifyInstance, { service, prefix }: WitnessServerOptions): void {
+  server.route<{ Params: { readonly hash: string } }>({
+    method: ['GET', 'POST'],
+    url: `${prefix}/:hash/${nodesProofName}`,
+    bodyLimit: nodesProofBytesMax,
+    async handler({ method, params, body }, reply) {
+      const origin = service.originOf(params.hash)
+      void reply.type(textType).header('cache-control', 'no-store')
+      if (origin === undefined) return reply.code(404).send('this witness does not know the log\n')
+      const proof = body instanceof Uint8Array ? body : new Uint8Array()
+      if (method === 'POST' && !service.logs.learn(origin, proof))
+        return reply.code(409).send('this proves no later nodes than the known ones\n')
+      const keys = service.logs.get(origin)?.keys ?? []
+      return reply.send(keys.map((key) => `${encodeVerifierKey(key)}\n`).join(''))
+    },
+  })
 }
 
 /** Keeps the 4xx status of a request that fastify refused. Any other error is a 500. */
@@ -103,6 +125,7 @@ interface WitnessOptions {
  * crash, the witness never signs a second root for the same size or a smaller tree.
  */
 export class WitnessService {
+  readonly logs: KnownLogs
   readonly #options: WitnessOptions
   readonly #latest = new Map<string, Witnessed>()
   readonly #originByHash: ReadonlyMap<string, string>
@@ -114,6 +137,7 @@ export class WitnessService {
   constructor(options: WitnessOptions) {
     const { cosigner, logs, state } = options
     this.#options = options
+    this.logs = new KnownLogs(logs)
     refuseSharedKey(cosigner, logs)
     for (const [origin, note] of state.notes()) {
       this.#latest.set(origin, recordOf(origin, note, cosigner))
@@ -132,17 +156,21 @@ export class WitnessService {
     return answer
   }
 
+  originOf(hash: string): string | undefined {
+    return this.#originByHash.get(hash)
+  }
+
   checkpoint(hash: string): string | null {
-    const origin = this.#originByHash.get(hash)
+    const origin = this.originOf(hash)
     const witnessed = origin === undefined ? undefined : this.#latest.get(origin)
     return witnessed === undefined ? null : renderNote(witnessed.note)
   }
 
   async #answer(submission: Submission): Promise<WitnessAnswer> {
-    const { cosigner, logs, state, wallMs, onAnswer } = this.#options
+    const { cosigner, state, wallMs, onAnswer } = this.#options
     const { origin } = submission.checkpoint
     const answer = answerSubmission(submission, {
-      log: logs.get(origin),
+      log: this.logs.get(origin),
       stored: this.#latest.get(origin) ?? null,
       cosigner,
       seconds: BigInt(Math.floor(wallMs() / 1000)),

@@ -12,7 +12,12 @@ import type { MapProof } from '../../core/audit/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { auditFacts } from './audit/audit-facts.js'
 import type { AuditFacts } from '../../core/state-machine/audit/certify.js'
-import { retentionOf, type Retention } from './audit/evidence.js'
+import {
+  nodesEvidenceOf,
+  retentionOf,
+  type NodesEvidence,
+  type Retention,
+} from './audit/evidence.js'
 import { logOriginOf } from '../../core/state-machine/audit/log-keys.js'
 import { deriveConstants, type ReadContext } from '../../core/state-machine/apply-context.js'
 import type { Command } from '../../core/state-machine/index.js'
@@ -133,6 +138,10 @@ class QueriedMachine extends StateMachine {
   laterEpoch(signed: Json): RecoverBody | null {
     const recovery = checkLaterEpoch(this.context(), signed)
     return recovery?.kind === 'ok' ? recovery.body : null
+  }
+
+  nodesEvidence(): NodesEvidence {
+    return nodesEvidenceOf(this.context())
   }
 
   retention(): Retention {

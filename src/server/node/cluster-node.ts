@@ -5,7 +5,7 @@ import { Consumers, RiskReports } from './analysis/consumers.js'
 import { ServiceReview } from './analysis/services/service-review.js'
 import { AuditView } from './certification/audit-view.js'
 import { Diverged, locateDivergence } from './certification/divergence.js'
-import { serveReceipts } from './certification/receipts.js'
+import { Receipts, serveReceipts } from './certification/receipts.js'
 import { Witnesses } from './certification/witnesses.js'
 import { inRounds } from './clock.js'
 import type { ClusterNodeOptions } from './cluster-node-options.js'
@@ -106,6 +106,17 @@ export class ClusterNode implements NodePort {
     this.read = read
     this.watch = watch
 
+    const receiptParts: Parameters<typeof serveReceipts>[0] = {
+      ...byMajority,
+      read,
+      timeSlices: options.timeSlices,
+      cosigned: engine.audit.cosigned,
+      checkpoint: (level) =>
+        level === 'certified' ? this.audit.checkpoint() : this.audit.witnessed(),
+      onStored: (listener) => engine.feed.onStored(listener),
+    }
+    const receipts = new Receipts(receiptParts)
+    const nodesProof = (): Promise<Uint8Array> => receipts.composeNodes(machine.nodesEvidence())
     this.#witnesses = new Witnesses({
       ...byMajority,
       links: options.witnesses ?? [],
@@ -120,22 +131,16 @@ export class ClusterNode implements NodePort {
           await read('linearizable', () => null)
         },
         leads: () => engine.leadership.leads,
+        nodesProof,
       },
     })
     this.audit = new AuditView({
       ...byMajority,
       nodeAudit: engine.audit,
       witnesses: this.#witnesses,
+      nodesProof,
     })
-    this.receipt = serveReceipts({
-      ...byMajority,
-      read,
-      timeSlices: options.timeSlices,
-      cosigned: engine.audit.cosigned,
-      checkpoint: (level) =>
-        level === 'certified' ? this.audit.checkpoint() : this.audit.witnessed(),
-      onStored: (listener) => engine.feed.onStored(listener),
-    })
+    this.receipt = serveReceipts(receiptParts)
 
     this.#consumers = new Consumers({
       peers,

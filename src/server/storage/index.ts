@@ -46,6 +46,7 @@ export {
   lockFolder,
   LogMirror,
   readMirror,
+  readMirroredNodes,
   readMirroredPart,
   type SignedCheckpoint,
 } from './audit-log/log-mirror.js'

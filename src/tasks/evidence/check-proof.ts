@@ -238,7 +238,7 @@ function signersIn(
   receipt: Receipt | null,
   trust: Trust,
 ): TrustPolicy | Finding<string> {
-  if (trust.kind === 'policy') return trust.policy
+  if (trust.kind === 'policy') return (receipt && provenSigners(receipt, trust)) ?? trust.policy
   const { cluster, finding: ofCluster } = checkCluster(receipt ?? { genesis, epoch: null }, trust)
   if (cluster === null) return ofCluster
   return (receipt && provenSigners(receipt, trust)) ?? policyOfNodes(cluster.origin, cluster.nodes)

@@ -14,12 +14,14 @@ import {
   type Tile,
   type TrustPolicy,
 } from '../../core/audit/index.js'
+import { encodeNodesProof, policyFor } from '../../core/audit/receipt/index.js'
 import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { renderNote, sha256OfText, toHex, type Parsed } from '../../core/signing/index.js'
 import type { LogMirror, SignedCheckpoint, TileStore } from '../../server/storage/index.js'
 import { accepted, checkpointIn } from './checkpoint.js'
+import { fetchLaterNodes, mirroredNodes } from './follow-nodes.js'
 import { attemptsMax, backoffMs, bundlesAheadMax } from './limits.js'
 import { fetchParts, type LogClient } from './log-client.js'
 import { rootAt } from './mirror.js'
@@ -67,12 +69,11 @@ export async function followOnce(options: FollowOptions): Promise<Round> {
 
 /** Fetches a checkpoint that the policy accepts. One that is older than a known one may be cached, so this retries. */
 async function currentCheckpoint(options: FollowOptions): Promise<SignedCheckpoint> {
-  const { client, mirror, policy, url, wait, signal, reached } = options
+  const { client, mirror, url, wait, signal, reached } = options
   for (let attempt = 1; ; attempt++) {
     const place = `${url}/checkpoint`
     const seen = checkpointIn(await client.checkpoint(attempt > 1), place)
-    accepted(seen, policy, place)
-    refuseOtherLog(mirror, seen, place)
+    await accept(options, seen, place)
     const newest = mirror.pending ?? mirror.held
     await compare(options, seen)
     const { size } = seen.checkpoint
@@ -90,6 +91,19 @@ async function currentCheckpoint(options: FollowOptions): Promise<SignedCheckpoi
     }
     await wait(backoffMs * 2 ** (attempt - 1), signal)
   }
+}
+
+/** Checks the signatures by the nodes of the checkpoint's time. Their proof is kept once it has led to a valid one. */
+async function accept(
+  { client, mirror, policy }: FollowOptions,
+  seen: SignedCheckpoint,
+  place: string,
+): Promise<void> {
+  const known = await mirroredNodes(mirror.directory)
+  const later = await fetchLaterNodes(client, known, { origin: seen.checkpoint.origin, policy })
+  accepted(seen, policyFor(seen.checkpoint, policy, later ?? known), place)
+  refuseOtherLog(mirror, seen, place)
+  if (later !== null) await mirror.keepNodes(encodeNodesProof(later))
 }
 
 function behind(url: string, seen: SignedCheckpoint): CountersignError {

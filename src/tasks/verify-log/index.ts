@@ -17,6 +17,7 @@ export {
 } from './checkpoint.js'
 export { altered, chainAt, checkExport, exportedLeaves, ExportFile } from './export-log.js'
 export { followOnce, type Round } from './follow-log.js'
+export { fetchLaterNodes, mirroredNodes } from './follow-nodes.js'
 export { everySecondsMax, progressMs } from './limits.js'
 export { logAddress, LogClient, type LogAccess } from './log-client.js'
 export { mirroredLog, openLogSource, type LogSource } from './log-source.js'

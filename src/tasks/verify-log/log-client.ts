@@ -12,6 +12,7 @@ import {
   tileWidthMax,
   type Tile,
 } from '../../core/audit/index.js'
+import { nodesProofBytesMax, nodesProofName } from '../../core/audit/receipt/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { causeMessageOf, CountersignError } from '../../base/errors.js'
 import { tryParseJson } from '../../base/parse-json.js'
@@ -105,6 +106,12 @@ export class LogClient {
   /** Fetches a detached part (a value or text kept outside the log), or null if absent. Throws LOG_UNAVAILABLE. */
   async part(digest: string): Promise<Uint8Array | null> {
     const answer = await this.#get(`parts/${digest}`, documentBytesMax, false)
+    return answer.kind === 'bytes' ? answer.bytes : null
+  }
+
+  /** Fetches the proof of a cluster's nodes, or null if absent. Throws LOG_UNAVAILABLE. */
+  async nodes(): Promise<Uint8Array | null> {
+    const answer = await this.#get(nodesProofName, nodesProofBytesMax, true)
     return answer.kind === 'bytes' ? answer.bytes : null
   }
 

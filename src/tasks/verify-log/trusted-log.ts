@@ -18,7 +18,7 @@ export interface TrustedLog {
 /** Reads the current nodes and epoch. `client` verifies its reads against genesis, so it can ask any node. */
 export async function trustedLogAt(
   client: CountersignClient,
-  { genesis, clusterId }: ClusterDirectory,
+  { genesis, clusterId, restores }: ClusterDirectory,
   signal?: AbortSignal,
 ): Promise<TrustedLog> {
   const options = signal === undefined ? {} : { signal }
@@ -26,5 +26,6 @@ export async function trustedLogAt(
   const epoch = content?.kind === 'value' ? Number(content.value) : 0
   const nodes = await readNodes(client, options)
   const voters = nodes.filter(({ role }) => role === 'voter').map(({ id }) => id)
-  return { policy: policyOfNodes(logOriginName(genesis, clusterId, epoch), nodes), epoch, voters }
+  const policy = policyOfNodes(logOriginName(genesis, clusterId, epoch), nodes)
+  return { policy: epoch === 0 ? policy : { ...policy, restores }, epoch, voters }
 }

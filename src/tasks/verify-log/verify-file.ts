@@ -43,13 +43,17 @@ export function looksLikeStateProof(bytes: Uint8Array): boolean {
 }
 
 /** Throws PROOF_MALFORMED. */
-export function checkStateFile(file: string, bytes: Uint8Array, policy: TrustPolicy): StateCheck {
+export function checkStateFile(
+  file: string,
+  bytes: Uint8Array,
+  policyOf: (checkpoint: ParsedCheckpoint) => TrustPolicy,
+): StateCheck {
   const parsed = parseStateProof(bytes)
   if (parsed.kind === 'refused') {
     throw new CountersignError('PROOF_MALFORMED', `${file}: ${plainReason(parsed.why)}.`)
   }
   const proof = parsed.value
-  return { proof, report: checkStateProof(proof, policy) }
+  return { proof, report: checkStateProof(proof, policyOf(proof.inclusion.checkpoint)) }
 }
 
 /** Call this only for a valid proof. */

@@ -24,6 +24,7 @@ export interface Calls {
   check(asked: {
     readonly trust: string | null
     readonly before: SeenCheckpoint | null
+    readonly token: string | null
   }): Promise<LogCheck>
   leaves(query: LeafQuery): Promise<FoundLeaves>
   /** Returns what is wrong with a trust file, or null if it is usable. */

@@ -12,6 +12,7 @@ import {
   type TrustPolicy,
   type Verdict,
 } from '../../core/audit/index.js'
+import { policyFor } from '../../core/audit/receipt/in-browser.js'
 import { maxOf } from '../../base/lists.js'
 import { parseNote, toHex } from '../../core/signing/index.js'
 import type { ServedLog, SignedCheckpoint } from './served-log.js'
@@ -50,11 +51,19 @@ export async function checkLog(
   log: ServedLog,
   policy: TrustPolicy | null,
   before: SeenCheckpoint | null,
+  token: string | null,
 ): Promise<LogCheck> {
   const seen = await log.checkpoint()
   const { origin, size, root } = seen.checkpoint
-  const report = policy && checkCheckpoint(seen, policy)
-  const known = before && remembered(before, policy)
+  const check: Check = async (signed) => {
+    if (policy === null) return null
+    const report = checkCheckpoint(signed, policy)
+    if (report.verdict !== 'undecided') return report
+    // Nodes that joined later may have signed.
+    return checkCheckpoint(signed, policyFor(signed.checkpoint, policy, await log.nodes(token)))
+  }
+  const report = await check(seen)
+  const known = before && (await remembered(before, check))
   return {
     origin,
     size: Number(size),
@@ -66,20 +75,22 @@ export async function checkLog(
   }
 }
 
+/** Resolves with null if no trust policy is pinned. */
+type Check = (signed: Omit<SignedCheckpoint, 'text'>) => Promise<CheckpointReport | null>
+
 interface CheckedCheckpoint extends Pick<SignedCheckpoint, 'checkpoint'> {
   readonly report: CheckpointReport | null
 }
 
 /** Parses the stored checkpoint. Returns null if the current trust policy does not accept it. */
-function remembered(
+async function remembered(
   { note: text }: SeenCheckpoint,
-  policy: TrustPolicy | null,
-): CheckedCheckpoint | null {
+  check: Check,
+): Promise<CheckedCheckpoint | null> {
   const note = parseNote(new TextEncoder().encode(text))
   const checkpoint = note.kind === 'ok' ? parseCheckpoint(note.value.text) : note
   if (note.kind === 'refused' || checkpoint.kind === 'refused') return null
-  const report =
-    policy && checkCheckpoint({ note: note.value, checkpoint: checkpoint.value }, policy)
+  const report = await check({ note: note.value, checkpoint: checkpoint.value })
   if (report !== null && report.verdict !== 'valid') return null
   return { checkpoint: checkpoint.value, report }
 }

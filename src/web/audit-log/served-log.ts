@@ -16,6 +16,11 @@ import {
   type Tile,
   type TileContent,
 } from '../../core/audit/index.js'
+import {
+  decodeNodesProof,
+  nodesProofName,
+  type NodesProof,
+} from '../../core/audit/receipt/in-browser.js'
 import { isErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { parseNote, type Note } from '../../core/signing/index.js'
@@ -93,6 +98,13 @@ export class ServedLog {
     this.#tiles.set(name, asked)
     asked.catch(() => this.#tiles.delete(name))
     return asked
+  }
+
+  /** Fetches the proof of the cluster's nodes. Returns null if the node gives none to this reader. */
+  async nodes(token: string | null): Promise<NodesProof | null> {
+    const bytes = await get(nodesProofName, 'no-store', token).catch(() => null)
+    const decoded = bytes && decodeNodesProof(bytes)
+    return decoded?.kind === 'ok' ? decoded.value : null
   }
 
   /** Fetches a detached part, or returns null if the node does not have it. */

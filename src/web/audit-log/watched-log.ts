@@ -4,6 +4,7 @@
  * does not replace `countersign audit monitor` on another machine.
  */
 import type { Answer } from '../http.js'
+import { readToken } from '../keys/read-token.js'
 import { createState } from '../state.js'
 import { callWorker } from './call-worker.js'
 import type { LogCheck, SeenCheckpoint } from './check-log.js'
@@ -121,6 +122,7 @@ async function checkOnce(): Promise<void> {
   const answer = await callWorker('check', {
     trust: before.pinned?.text ?? null,
     before: before.seen,
+    token: before.pinned ? await readToken() : null,
   })
   if (answer.kind === 'failed') {
     log.set({ ...log.get(), check: answer })

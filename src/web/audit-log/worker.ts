@@ -12,7 +12,8 @@ import { ServedLog } from './served-log.js'
 const log = new ServedLog()
 
 const calls: Calls = {
-  check: ({ trust, before }) => checkLog(log, trust === null ? null : policyIn(trust), before),
+  check: ({ trust, before, token }) =>
+    checkLog(log, trust === null ? null : policyIn(trust), before, token),
   leaves: (query) => findLeaves(log, query),
   checkTrust: (text) => {
     const read = readTrust(text)

@@ -7,7 +7,7 @@ import type { Proofs } from '../../../src/daemons/edge/known-log.js'
 import type { WatchBatch } from '../../../src/server/node/ports/index.js'
 import { EdgeStore } from '../../../src/server/storage/index.js'
 import { NaiveTree } from '../../support/naive-tree.js'
-import { day, hour, minute } from '../../support/state-machine/harness.js'
+import { day, hour, json, minute, nodeAt } from '../../support/state-machine/harness.js'
 import { newHarness } from './upstream.js'
 
 async function below(t: Test) {
@@ -89,3 +89,14 @@ await t.test(
     t.equal(replica.ageMs(harness.now + hour), hour)
   },
 )
+
+await t.test('a new node may sign, also if a poll was ahead of its receipt', async (t) => {
+  const { harness, replica, take } = await below(t)
+  harness.majority = ['node-1', 'node-2', 'node-3']
+  harness.activated({ '/sys/nodes/node-4': json(nodeAt('node-4', 7104)) })
+  await take()
+  harness.majority = ['node-4', 'node-1', 'node-2']
+  harness.activated({ '/prod/a': 1 })
+  await take()
+  t.equal(replica.confirmed?.certified.text, harness.machine.audit()?.certified?.note)
+})

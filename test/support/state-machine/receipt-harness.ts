@@ -15,7 +15,7 @@ import type { AuditLogStore } from '../../../src/server/storage/index.js'
 import { MemoryAuditLogDisk } from '../memory-stores.js'
 import { AuditHarness, quorum } from './audit-harness.js'
 import { begun, restored, signed } from './restores.js'
-import { monday, signerOf, type ProposeFields } from './harness.js'
+import { json, monday, nodeAt, signerOf, type ProposeFields } from './harness.js'
 
 export { founders, quorum } from './audit-harness.js'
 
@@ -81,7 +81,22 @@ export class ReceiptHarness extends AuditHarness {
     if (found.kind === 'stood') {
       return new PreviousValues(await this.#auditLog()).compose(found.evidence)
     }
-    const receipts = new Receipts({
+    return (await this.#receipts()).compose(found.evidence, level)
+  }
+
+  async nodesProof(): Promise<Uint8Array> {
+    return (await this.#receipts()).composeNodes(this.machine.nodesEvidence())
+  }
+
+  /** Adds one node and removes another, each by an approved change. `signers` certify both, and all that follows. */
+  replaceNode(old: string, added: string, signers: readonly string[]): void {
+    this.majority = signers
+    this.activated({ [`/sys/nodes/${added}`]: json(nodeAt(added, 7200 + this.index)) })
+    this.activated({ [`/sys/nodes/${old}`]: null })
+  }
+
+  async #receipts(): Promise<Receipts> {
+    return new Receipts({
       timeSlices,
       checkpoint: (asked) => this.#noteOf(asked),
       cosigned: { covering: () => Promise.resolve(null) },
@@ -91,7 +106,6 @@ export class ReceiptHarness extends AuditHarness {
       nodeKey: signerOf('node-1 node'),
       onStored: () => ({ close: () => undefined }),
     })
-    return receipts.compose(found.evidence, level)
   }
 
   async receipt(changeId: string, level?: ReceiptLevel, lineage = false): Promise<Receipt> {

@@ -174,6 +174,8 @@ export type WitnessReply =
   | { readonly kind: 'otherSize'; readonly size: bigint }
   /** The last tree that the witness cosigned is not a prefix of this one. */
   | { readonly kind: 'contradicted' }
+  /** The witness knows none of the log keys that have signed. */
+  | { readonly kind: 'unknownKeys' }
   /** Any other failure. It implies nothing about the log. */
   | { readonly kind: 'refused'; readonly why: string }
 
@@ -200,7 +202,7 @@ export function readReply(
     case 422:
       return { kind: 'contradicted' }
     case 403:
-      return refusedReply('it knows none of the log keys that signed this checkpoint')
+      return { kind: 'unknownKeys' }
     case 404:
       return refusedReply('it does not know this log, or there is no witness at this address')
     default:

@@ -171,6 +171,6 @@ function filterWitnesses(
   return [...policy.witnesses].flatMap(([name, { key }]) => (isMeant(key.name) ? [name] : []))
 }
 
-function isNode(keyName: string, origin: string): boolean {
+export function isNode(keyName: string, origin: string): boolean {
   return keyName.startsWith(cosignerName(origin, ''))
 }

@@ -42,6 +42,7 @@ import { checkPeople, decodeRules } from './check-people.js'
 import type { ReceiptFile } from './decode-receipt.js'
 import { detectorActionsIn, replacementOpsIn, type DetectorAction } from './detector-writes.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
+import { followPolicy, type Handover } from './follow-policy.js'
 import { LastCheck } from './last-check.js'
 import { PastState, type EndTimes, type StageBegun, type UndoingChange } from './past-state.js'
 import { checkPromise, type PromisedPosition } from './promise.js'
@@ -232,15 +233,18 @@ function checkUndoing(
 
 const lastMembers = new LastCheck<Cluster, TrustedSigners>()
 
-function trustedNow(
+/** Every verifier gets the nodes that it trusts from here, whether it began with genesis or with a trust policy. */
+export function trustedNow(
   { members }: Pick<Receipt, 'members'>,
   trust: Trust,
   cluster: Cluster,
 ): TrustedSigners {
-  // A trust policy already lists the current keys.
-  if (trust.kind === 'policy') return { policy: trust.policy, findings: [] }
   const text = JSON.stringify(members.map(activationJson))
-  return lastMembers.of(cluster, text, () => followMembers(members, cluster))
+  const followed = lastMembers.of(cluster, text, () => followMembers(members, cluster))
+  if (trust.kind === 'genesis') return followed
+  // A step that fails is no finding: the policy may list later nodes, which need no proof.
+  const policy = followPolicy(trust.policy, cluster.origin, followed.handovers)
+  return { ...followed, policy, findings: [] }
 }
 
 /** Checks the state, then signatures and rules if the earlier steps passed. */
@@ -397,6 +401,8 @@ interface TrustedSigners {
   readonly policy: TrustPolicy
   /** Empty if the nodes have not changed since genesis. */
   readonly findings: readonly ReceiptFinding[]
+  /** The valid steps. Those of one Raft entry count as one. */
+  readonly handovers: readonly Handover[]
 }
 
 /**
@@ -411,10 +417,12 @@ function followMembers(
   const nodes = new Map(initialNodes.map((node) => [node.id, node]))
   let before = initialNodes
   let last = -1n
+  const handovers: Handover[] = []
   for (const [at, step] of members.entries()) {
     const policy = policyOfNodes(origin, before)
     const stopped = (verdict: 'invalid' | 'undecided', found: string): TrustedSigners => ({
       policy,
+      handovers,
       findings: [{ step: 'members', verdict, found: `step ${at + 1}: ${found}` }],
     })
     // The leaf of a replacement has the fields of an activation, and names the change that set the autopilot.
@@ -436,15 +444,17 @@ function followMembers(
     if (step.proof.index <= last) return stopped('invalid', 'it is older than the previous step')
     last = step.proof.index
     // A leaf has the membership after its whole Raft entry, which may have activated the next step too.
-    if (content.facts.nodes === nodesDigest(nodes.values())) before = [...nodes.values()]
-    else if (members[at + 1]?.leaf['ri'] !== step.leaf['ri']) {
+    if (content.facts.nodes === nodesDigest(nodes.values())) {
+      handovers.push({ before, after: [...nodes.values()], proof: step.proof })
+      before = [...nodes.values()]
+    } else if (members[at + 1]?.leaf['ri'] !== step.leaf['ri']) {
       return stopped('undecided', 'an earlier change of the nodes is not in the receipt')
     }
   }
   const policy = policyOfNodes(origin, [...nodes.values()])
-  if (members.length === 0) return { policy, findings: [] }
+  if (members.length === 0) return { policy, handovers, findings: [] }
   const found = `followed from genesis to ${[...nodes.keys()].join(', ')}`
-  return { policy, findings: [good('members', found)] }
+  return { policy, handovers, findings: [good('members', found)] }
 }
 
 function applyNodeOp(nodes: Map<string, GenesisNode>, op: Op): void {

@@ -127,13 +127,17 @@ function expectReceipt(json: Json): Receipt {
     takenBack: isRolledBack ? expectRollbackLeaf(of('takenBack')) : null,
     genesis: expectObject(of('genesis'), 'genesis'),
     epoch: optionalEpoch(given),
-    members: expectList(of('members'), 'members').map((each) =>
-      expectActivation(expectFields(each, 'members', activationFields), 'members.'),
-    ),
+    members: expectMembers(of('members')),
     ...(more.includes('lineage') && {
       lineage: sharedLineage(expectObject(of('lineage'), 'lineage')),
     }),
   }
+}
+
+export function expectMembers(json: Json): Receipt['members'] {
+  return expectList(json, 'members').map((each) =>
+    expectActivation(expectFields(each, 'members', activationFields), 'members.'),
+  )
 }
 
 function expectLineage(json: Json): Lineage {
@@ -187,10 +191,10 @@ function expectText(json: Json, at: string): string {
 }
 
 /** Only the files of a restored cluster have this field. */
-const epochField = (given: JsonObject): readonly string[] =>
+export const epochField = (given: JsonObject): readonly string[] =>
   Object.hasOwn(given, 'epoch') ? ['epoch'] : []
 
-const optionalEpoch = ({ epoch }: JsonObject): JsonObject | null =>
+export const optionalEpoch = ({ epoch }: JsonObject): JsonObject | null =>
   epoch === undefined ? null : expectObject(epoch, 'epoch')
 
 function expectActivation(of: (name: string) => Json, at: string): ProvenActivation {
@@ -202,7 +206,7 @@ function expectRollbackLeaf(json: Json): IncludedLeaf {
 }
 
 /** Decodes JSON that is canonical except for white space. `read` may throw {@link MalformedField}. */
-function decodeFile<Read>(
+export function decodeFile<Read>(
   bytes: Uint8Array,
   depthMax: number,
   read: (json: Json) => Read,

@@ -5,6 +5,8 @@ import { decodeReceiptFile } from './decode-receipt.js'
 import type { ReceiptFinding } from './finding.js'
 import { checkReceiptFile, type ProvenChange } from './check-receipt.js'
 
+export { decodeNodesProof, nodesProofName, policyFor, type NodesProof } from './nodes-proof.js'
+
 export interface PageReport {
   readonly verdict: 'valid' | 'invalid' | 'undecided' | 'malformed'
   readonly findings: readonly (Pick<ReceiptFinding, 'verdict' | 'found'> & {

@@ -4,6 +4,15 @@ export { encodeReceipt, renderPromise, renderReceipt, renderRestoredState } from
 export { packReceipts, type NamedReceipt } from './pack-receipts.js'
 export { excerptOf, renderExcerpt } from './excerpt.js'
 export { decodeReceiptFile, looksLikeReceipt, type ReceiptFile } from './decode-receipt.js'
+export {
+  decodeNodesProof,
+  encodeNodesProof,
+  laterNodesProof,
+  nodesProofBytesMax,
+  nodesProofName,
+  policyFor,
+  type NodesProof,
+} from './nodes-proof.js'
 export { signPromise } from './sign-promise.js'
 export type { PromisedPosition } from './promise.js'
 export { checkCluster, type Trust } from './check-cluster.js'

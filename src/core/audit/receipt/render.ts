@@ -58,9 +58,13 @@ function receiptJson(receipt: Receipt): Json {
     ...(risk !== null && { risk: envelopeToJson(risk) }),
     ...(rollbackLeaf !== null && { takenBack: placeJson(rollbackLeaf) }),
     state: stateJson(state),
-    members: members.map(activationJson),
+    members: membersJson(members),
     ...(lineage && { lineage: lineageJson(lineage) }),
   }
+}
+
+export function membersJson(members: Receipt['members']): Json {
+  return members.map(activationJson)
 }
 
 export function stateJson(state: StateExtract): JsonObject {

@@ -310,6 +310,13 @@ export function memberChanges(state: State): readonly ActivationEvidence[] {
   return [...steps.values()].sort((a, b) => a.leaf - b.leaf)
 }
 
+export type NodesEvidence = Pick<ReceiptEvidence, 'genesis' | 'epoch' | 'members'>
+
+export function nodesEvidenceOf({ state, constants }: ReadContext): NodesEvidence {
+  const epoch = state.epochs.get(epochRowId)?.signed ?? null
+  return { genesis: constants.genesis, epoch, members: memberChanges(state) }
+}
+
 export interface Retention {
   /** The index of the first leaf to keep. 0 keeps all. */
   readonly from: number

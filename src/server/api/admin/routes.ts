@@ -1,6 +1,7 @@
 import { loginRoutes } from './login-routes.js'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { parsePath, tileWidthMax } from '../../../core/audit/index.js'
+import { nodesProofName } from '../../../core/audit/receipt/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { timeSlices } from '../../../base/time-slices.js'
 import type {
@@ -118,7 +119,8 @@ function addResources(
     const isPartial = path.includes('.p/')
     const cached = isPartial ? `public, max-age=${partialAge}` : immutable
     // A cache would go on serving entries to everybody after their paths were restricted.
-    void reply.header('cache-control', isGuarded || isSnapshot ? 'no-store' : cached)
+    const mayChange = isSnapshot || path === nodesProofName
+    void reply.header('cache-control', isGuarded || mayChange ? 'no-store' : cached)
     return reply.send(Buffer.from(bytes))
   })
 }

@@ -1,5 +1,6 @@
 /** Serves the audit log (a Merkle tree): its checkpoint signed by a quorum, its files, and this copy's status. */
 import { cosignedAt } from '../../../core/audit/index.js'
+import { nodesProofName } from '../../../core/audit/receipt/index.js'
 import { maxOf } from '../../../base/lists.js'
 import {
   parseNote,
@@ -31,6 +32,7 @@ export class AuditView implements AuditPort {
   readonly #clock: Clock
   readonly #nodeAudit: AuditParts
   readonly #witnesses: Pick<Witnesses, 'joined' | 'latest'>
+  readonly #nodesProof: (() => Promise<Uint8Array>) | undefined
   /** Snapshots from `minIndex` on have all their later leaves, until more than `entriesFrom` are pruned. */
   #usable = { entriesFrom: 0, minIndex: 0 }
 
@@ -41,6 +43,7 @@ export class AuditView implements AuditPort {
     readonly clock: Clock
     readonly nodeAudit: AuditParts
     readonly witnesses: Pick<Witnesses, 'joined' | 'latest'>
+    readonly nodesProof?: () => Promise<Uint8Array>
   }) {
     this.#machine = parts.machine
     this.#store = parts.auditLog
@@ -48,6 +51,7 @@ export class AuditView implements AuditPort {
     this.#clock = parts.clock
     this.#nodeAudit = parts.nodeAudit
     this.#witnesses = parts.witnesses
+    this.#nodesProof = parts.nodesProof
   }
 
   checkpoint(): string | null {
@@ -64,6 +68,7 @@ export class AuditView implements AuditPort {
   }
 
   resource(path: string): Promise<Uint8Array | null> {
+    if (path === nodesProofName && this.#nodesProof) return this.#nodesProof()
     if (path.startsWith('snapshot/')) return this.#snapshot(path)
     return this.#store.resource(path, this.#machine.audit()?.certified?.size ?? 0)
   }

@@ -11,11 +11,13 @@ import {
 import {
   receiptBytesMax,
   renderPromise,
+  encodeNodesProof,
   encodeReceipt,
   renderRestoredState,
   signPromise,
   type IncludedLeaf,
   type ProvenActivation,
+  type Receipt,
 } from '../../../core/audit/receipt/index.js'
 import { caches } from '../../../base/caches.js'
 import { CountersignError } from '../../../base/errors.js'
@@ -132,10 +134,10 @@ export class Receipts {
     if (level === 'promised') return this.#promise(evidence)
     const { state, approvals, rules, risk, genesis, epoch, members, takenBack: back } = evidence
     const signed = await this.#covered(1 + Math.max(state.index, evidence.leaf), level)
-    const [activation, stateLeaf, ...steps] = await Promise.all([
+    const [activation, stateLeaf, steps] = await Promise.all([
       this.#activation(evidence, signed),
       this.#stateLeaf(state.index, signed),
-      ...members.map(async (step) => this.#activation(step, await this.#firstCovering(step.leaf))),
+      this.#members(members),
     ])
     const rollbackLeaf =
       back === null ? null : { index: back, ...(await this.#proven(back, signed)) }
@@ -156,6 +158,23 @@ export class Receipts {
     throw new CountersignError('TOO_LARGE', 'The receipt is larger than the limit of 32 MiB.', {
       details: { bytes: bytes.length, most: receiptBytesMax },
     })
+  }
+
+  /** Returns the proof of the nodes, up to the latest certified checkpoint. Throws UNKNOWN_TILE, TILES_DAMAGED. */
+  async composeNodes({
+    genesis,
+    epoch,
+    members,
+  }: ReturnType<Machine['nodesEvidence']>): Promise<Uint8Array> {
+    const size = sizeOf(this.#parts.checkpoint('certified'))
+    const steps = await this.#members(members.filter(({ leaf }) => leaf < size))
+    return encodeNodesProof({ genesis: asJson(genesis), epoch, members: steps })
+  }
+
+  #members(members: ReceiptEvidence['members']): Promise<Receipt['members']> {
+    return Promise.all(
+      members.map(async (step) => this.#activation(step, await this.#firstCovering(step.leaf))),
+    )
   }
 
   async #stateLeaf(first: number, signed: SignedCheckpoint): Promise<IncludedLeaf> {

@@ -42,6 +42,8 @@ export interface WitnessedNode {
   /** Resolves when everything committed before the call is applied. Rejects without a majority. */
   catchUp(): Promise<void>
   leads(): boolean
+  /** Returns the proof of the changes of the nodes. */
+  nodesProof(): Promise<Uint8Array>
 }
 
 export interface WitnessClientOptions {
@@ -123,6 +125,7 @@ export class WitnessClient {
       const question = { old, path, checkpoint }
       const answer = await link.submit(renderWitnessRequest(question), this.#stop.signal)
       const reply = readReply(question, answer, link.key)
+      if (reply.kind === 'unknownKeys' && (await this.#tellNodes(checkpoint))) continue
       if (reply.kind !== 'otherSize') {
         await this.#handleReply(checkpoint, reply)
         return
@@ -134,6 +137,11 @@ export class WitnessClient {
       old = Number(reply.size)
     }
     this.#failed('other nodes are submitting to it at the same time')
+  }
+
+  #tellNodes({ text }: SubmittedCheckpoint): Promise<boolean> {
+    const { link, node } = this.#options
+    return link.tellNodes(originIn(text), () => node.nodesProof(), this.#stop.signal)
   }
 
   /** Returns a verified consistency proof, so that a locally damaged tile is not mistaken for a second history. */
@@ -158,6 +166,9 @@ export class WitnessClient {
     switch (reply.kind) {
       case 'refused':
         this.#failed(reply.why)
+        return
+      case 'unknownKeys':
+        this.#failed('it knows none of the log keys that signed this checkpoint')
         return
       case 'contradicted':
         await this.#contradicted('split-view', checkpoint)
@@ -233,7 +244,7 @@ export class WitnessClient {
    */
   async #latestOf({ text }: SubmittedCheckpoint): Promise<SeenCheckpoint | null> {
     const { link } = this.#options
-    const [origin = ''] = text.split('\n')
+    const origin = originIn(text)
     try {
       const { status, body } = await link.latest(origin, this.#stop.signal)
       const note = parseNote(new TextEncoder().encode(body))
@@ -261,6 +272,10 @@ export class WitnessClient {
 export interface SubmittedCheckpoint extends CertifiedCheckpoint {
   /** The signed text of the note. */
   readonly text: string
+}
+
+function originIn(text: string): string {
+  return text.slice(0, text.indexOf('\n'))
 }
 
 export function textOf(note: string): string {

@@ -3,6 +3,7 @@ import { CountersignError } from '../../../base/errors.js'
 import { readBounded } from '../../../base/read-bounded.js'
 import { withTimeout } from '../../../base/with-timeout.js'
 import { fetchExternal, type OutgoingRequest } from '../../../base/proxy-fetch.js'
+import { nodesProofName } from '../../../core/audit/receipt/index.js'
 import {
   decodeVerifierKey,
   noteKeyTypes,
@@ -31,6 +32,8 @@ export interface WitnessLink {
   submit(question: string, signal: AbortSignal): Promise<WitnessAnswer>
   /** Fetches the last checkpoint that the witness cosigned for this log. Not every witness supports this. */
   latest(origin: string, signal: AbortSignal): Promise<WitnessAnswer>
+  /** Sends the proof of the cluster's nodes, if the witness takes one. Resolves with true if it has learned from it. */
+  tellNodes(origin: string, proof: () => Promise<Uint8Array>, signal: AbortSignal): Promise<boolean>
 }
 
 export function httpWitness(key: VerifierKey, url: string): WitnessLink {
@@ -50,6 +53,13 @@ export function httpWitness(key: VerifierKey, url: string): WitnessLink {
     url,
     submit: (question, signal) => ask('add-checkpoint', { method: 'POST', body: question, signal }),
     latest: (origin, signal) => ask(`${sha256OfText(origin)}/checkpoint`, { signal }),
+    async tellNodes(origin, proof, signal) {
+      const path = `${sha256OfText(origin)}/${nodesProofName}`
+      // The proof names people and addresses, so another kind of witness does not get it.
+      if ((await ask(path, { signal })).status !== 200) return false
+      const body = new TextDecoder().decode(await proof())
+      return (await ask(path, { method: 'POST', body, signal })).status === 200
+    },
   }
 }
 

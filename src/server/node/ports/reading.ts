@@ -210,8 +210,8 @@ export interface AuditPort {
   /** Returns the latest checkpoint that a majority of the witnesses has also cosigned; null before the first. */
   witnessed(): string | null
   /**
-   * Returns a tile (hashes) or bundle (leaves) of the certified tree, a command's attachment or a piece of a snapshot,
-   * by its path under the log's prefix. Null if it does not exist or this node does not have it.
+   * Returns a tile (hashes) or bundle (leaves) of the certified tree, a command's attachment, a piece of a snapshot
+   * or the proof of the nodes, by its path under the log's prefix. Null if it does not exist or this node does not have it.
    */
   resource(path: string): Promise<Uint8Array | null>
   /** Bundles that end at or before this leaf may have been pruned. 0 if none are. */

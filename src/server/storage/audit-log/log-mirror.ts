@@ -13,6 +13,7 @@ import {
   type Checkpoint,
   type ParsedCheckpoint,
 } from '../../../core/audit/index.js'
+import { nodesProofBytesMax, nodesProofName } from '../../../core/audit/receipt/index.js'
 import { noteBytesMax, parseNote, renderNote, type Note } from '../../../core/signing/index.js'
 import { systemDisk, type BinaryLevel, type Disk } from '../disk.js'
 import { openFailure, writeFailure } from '../failure.js'
@@ -138,6 +139,11 @@ export class LogMirror {
     }
   }
 
+  /** Durably replaces the proof of the cluster's nodes. */
+  async keepNodes(proof: Uint8Array): Promise<void> {
+    await this.#write(nodesProofName, proof)
+  }
+
   /** Writes a file to the folder of alarms, replacing any of the same name, and returns its path. */
   async keepEvidence(name: string, text: string): Promise<string> {
     const folder = join(this.directory, evidenceFolder)
@@ -158,7 +164,10 @@ export class LogMirror {
   }
 
   async #replace(name: string, { note }: SignedCheckpoint): Promise<void> {
-    const bytes = new TextEncoder().encode(renderNote(note))
+    await this.#write(name, new TextEncoder().encode(renderNote(note)))
+  }
+
+  async #write(name: string, bytes: Uint8Array): Promise<void> {
     try {
       await replaceFile(join(this.directory, name), bytes, this.#files)
       await this.#files.syncDirectory(this.directory)
@@ -187,14 +196,26 @@ export async function readMirror(
 }
 
 /** Reads a detached part from a mirror. Returns null if it is missing. */
-export async function readMirroredPart(
+export function readMirroredPart(
   directory: string,
   digest: string,
   files: Files = publicFiles,
 ): Promise<Uint8Array | null> {
-  const path = join(directory, partsFolder, digest)
+  return readBounded(join(directory, partsFolder, digest), partBytesMax, files)
+}
+
+/** Reads the proof of the cluster's nodes from a mirror. Returns null if they have never changed. */
+export function readMirroredNodes(directory: string): Promise<Uint8Array | null> {
+  return readBounded(join(directory, nodesProofName), nodesProofBytesMax, publicFiles)
+}
+
+async function readBounded(
+  path: string,
+  bytesMax: number,
+  files: Files,
+): Promise<Uint8Array | null> {
   try {
-    return await readWhole(path, partBytesMax, files)
+    return await readWhole(path, bytesMax, files)
   } catch (thrown) {
     if (thrown instanceof RangeError) throw tilesDamaged(path, thrown.message)
     throw writeFailure(path, thrown)
@@ -213,10 +234,7 @@ export async function lockFolder(directory: string, disk: Disk): Promise<BinaryL
 }
 
 async function readNote(path: string, files: Files): Promise<SignedCheckpoint | null> {
-  const bytes = await readWhole(path, noteBytesMax, files).catch((thrown: unknown) => {
-    if (thrown instanceof RangeError) throw tilesDamaged(path, thrown.message)
-    throw writeFailure(path, thrown)
-  })
+  const bytes = await readBounded(path, noteBytesMax, files)
   if (bytes === null) return null
   const note = parseNote(bytes)
   if (note.kind === 'refused') throw tilesDamaged(path, `is not a signed note: ${note.why}`)

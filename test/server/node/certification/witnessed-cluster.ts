@@ -57,6 +57,7 @@ export class ClusterImage implements WitnessedNode {
   readonly leaves: AuditLogStore = new MemoryAuditLogDisk().open()
   isLeader = true
   catchUp: WitnessedNode['catchUp'] = () => Promise.resolve()
+  nodesProof: WitnessedNode['nodesProof'] = () => Promise.resolve(new Uint8Array())
 
   static async create(): Promise<ClusterImage> {
     const image = new ClusterImage()
@@ -100,7 +101,11 @@ export interface RealWitness {
 }
 
 /** Starts a witness that knows the cluster's log by the keys in genesis. */
-export async function realWitness(t: Test, of: ClusterImage, seed = 1): Promise<RealWitness> {
+export async function realWitness(
+  t: Test,
+  of: Pick<ClusterImage, 'audit'>,
+  seed = 1,
+): Promise<RealWitness> {
   const data = await mkdtemp(path.join(tmpdir(), 'witness-'))
   await WitnessState.create(data)
   const state = await WitnessState.open(data)
@@ -162,6 +167,7 @@ export class WitnessClients {
         ...link,
         submit: (question, signal) => this.#counted(link.submit(question, signal)),
         latest: (origin, signal) => this.#counted(link.latest(origin, signal)),
+        tellNodes: (...given) => this.#counted(link.tellNodes(...given)),
       })),
       node,
       clock,
