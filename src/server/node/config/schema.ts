@@ -487,7 +487,7 @@ const settings = {
     minimum: 0,
     maximum: 8760,
     description:
-      'Hours between background checks of the newest snapshot, the state, the Raft log and the audit log on disk. 0 turns them off. The Raft log, the snapshot and the files of the state are also checked at every start, or soon after it if they are large.',
+      'Hours between background checks of the newest snapshot, the state, the Raft log and the audit log on disk. 0 turns them off. Otherwise the audit log is also checked soon after a start. The Raft log, the snapshot and the files of the state are also checked at every start, or soon after it if they are large.',
   },
   'limits.commandsInFlightMax': {
     type: 'integer',

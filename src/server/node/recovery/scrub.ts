@@ -4,7 +4,7 @@
  * itself at its next start. Audit log leaves are the exception: no vote depends on them, so they are fetched again
  * while the node runs.
  *
- * Files that are too large to check at startup are checked soon after it.
+ * The audit log, and files that are too large to check at startup, are checked soon after it.
  */
 import type { Logger } from 'pino'
 import { CountersignError } from '../../../base/errors.js'
@@ -61,13 +61,14 @@ export class Scrub {
   }
 
   start(): void {
-    const { clock, isUnchecked } = this.#options
-    if (!isUnchecked) {
-      this.#plan()
-      return
-    }
+    const { clock, isUnchecked, everyHours } = this.#options
+    if (!isUnchecked && everyHours === 0) return
     this.#cancel = clock.after(afterStartMs, () => {
-      this.#run = this.#scrub({ isOfFilesOnly: true })
+      this.#run = this.#scrub(async () => {
+        if (isUnchecked) await this.#verifyFiles()
+        // A start reads only its right edge, and a node may never run for `everyHours`.
+        if (everyHours > 0) await this.#verifyLeaves()
+      })
     })
   }
 
@@ -93,17 +94,10 @@ export class Scrub {
     await this.#run
   }
 
-  async #scrub({ isOfFilesOnly = false } = {}): Promise<void> {
+  async #scrub(verify = () => this.#verifyAll()): Promise<void> {
     this.#isRunning = true
     try {
-      await this.#verifySnapshot()
-      await this.#options.stateStore.verify(() => this.#rest())
-      if (isOfFilesOnly) this.#options.log.info('state files verified')
-      else {
-        await this.#verifyRecords()
-        await this.#verifyLog()
-        await this.#verifyLeaves()
-      }
+      await verify()
     } catch (thrown) {
       if (!this.#stopped) this.#options.failed(thrown)
       return
@@ -111,6 +105,20 @@ export class Scrub {
       this.#isRunning = false
     }
     this.#plan()
+  }
+
+  async #verifyAll(): Promise<void> {
+    await this.#verifyFiles()
+    await this.#verifyRecords()
+    await this.#verifyLog()
+    await this.#verifyLeaves()
+  }
+
+  async #verifyFiles(): Promise<void> {
+    const { stateStore, log } = this.#options
+    await this.#verifySnapshot()
+    await stateStore.verify(() => this.#rest())
+    log.info('state files verified')
   }
 
   async #rest(): Promise<void> {

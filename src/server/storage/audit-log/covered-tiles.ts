@@ -1,7 +1,9 @@
 /** An audit log's tiles, and the head record that says how many leaves are committed. Later leaves are ignored. */
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import {
+  edgeTilesOf,
   emptyRoot,
+  hashBytes,
   makeFrontier,
   pathOf,
   readFrontier,
@@ -122,10 +124,26 @@ export class CoveredTiles {
 
   /** Discards the tiles from this leaf on, which turns them into a gap. */
   async giveUp(from: bigint, base: Frontier): Promise<void> {
-    const head = await headBefore(from, base, this.stored)
+    const { stored } = this
+    const head = await headBefore(from, base, stored)
+    await this.#writeEdge(head.size, stored)
     await this.#writeHead(head, base)
     this.#store = await TileStore.open(this.#directory, head, this.#files)
     this.#head = head
+  }
+
+  /** The log may have grown past this size in one write, and then has no partial tiles of that size. */
+  async #writeEdge(size: bigint, stored: StoredTiles): Promise<void> {
+    for (const tile of edgeTilesOf(size)) {
+      if (tile === null) continue
+      const bytes = (await stored.tile(tile)).subarray(0, tile.width * hashBytes)
+      const file = join(this.#directory, pathOf({ kind: 'hashes', tile }))
+      const folder = dirname(file)
+      await guarded(folder, this.#files.makeDirectory(folder))
+      await guarded(folder, replaceFile(file, bytes, this.#files))
+      for (const each of [folder, dirname(folder)])
+        await guarded(each, this.#files.syncDirectory(each))
+    }
   }
 
   get #written(): TileStore {

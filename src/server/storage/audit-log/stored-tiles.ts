@@ -8,7 +8,6 @@ import { join } from 'node:path'
 import {
   bundleBytesMax,
   decodeBundle,
-  edgeTilesOf,
   hashBytes,
   hashIn,
   leafHash,
@@ -31,7 +30,6 @@ import {
 import { isSameBytes } from '../../../base/bytes.js'
 import { caches } from '../../../base/caches.js'
 import { CountersignError } from '../../../base/errors.js'
-import { invariant } from '../../../base/invariant.js'
 import { writeFailure } from '../failure.js'
 import { readWhole, type Files } from '../files.js'
 
@@ -63,14 +61,20 @@ export class StoredTiles {
 
   /**
    * Returns the tile at the width that it has in the whole tree, or the full tile if the partial one was removed. So
-   * the result may be longer than requested. Throws TILES_DAMAGED if the file is missing or has the wrong length.
+   * the result may be longer than requested. Throws TILES_DAMAGED if the file is missing or has the wrong length, or
+   * if a full tile does not match the hash above it. So no proof is made from a damaged one, and none is served.
    */
   async tile({ level, index }: Tile): Promise<Uint8Array> {
     const found = await this.#widest('hashes', level, index)
     if (found === null) throw this.#missing('hashes', level, index)
-    const { bytes, width, file } = found
-    if (bytes.length === width * hashBytes) return bytes
-    throw tilesDamaged(file, `has ${bytes.length} bytes, not ${width * hashBytes}`)
+    const { bytes, width, file, tile } = found
+    if (bytes.length !== width * hashBytes)
+      throw tilesDamaged(file, `has ${bytes.length} bytes, not ${width * hashBytes}`)
+    // A partial tile is at the right edge, which only the root can verify.
+    if (tile.width < tileWidthMax) return bytes
+    const [above] = await this.#hashesOf([{ level: tileHeight * (level + 1), index }], this.size)
+    if (isSameBytes(subtreeRoot(bytes, 0, tileWidthMax), above)) return bytes
+    throw tilesDamaged(file, 'does not match the hash above it')
   }
 
   /** Returns 1 to 256 entries. Throws TILES_DAMAGED for a missing or malformed bundle, or a wrong leaf hash. */
@@ -296,11 +300,11 @@ export async function checkTiles(
       'does not match the root of the checkpoint at its right edge',
     )
   }
-  const path = new VerifiedTilePath(tiles)
   const width = BigInt(tileWidthMax)
   for (let index = 0n; index * width < size; index++) {
-    await path.descendTo(index)
-    await tiles.keptBundle(index)
+    // Reading a bundle verifies its tile too.
+    if ((await tiles.keptBundle(index)) === null)
+      await tiles.tile({ level: 0, index, width: tileWidthMax })
     const end = (index + 1n) * width
     await onChecked(end < size ? end : size)
   }
@@ -323,39 +327,5 @@ export async function findDamage(
     const damage = CountersignError.from(thrown)
     if (damage.code !== 'TILES_DAMAGED') throw damage
     return { damage, from }
-  }
-}
-
-/** The path of tiles from the top down to level 0. Each is verified against its parent. */
-class VerifiedTilePath {
-  readonly #tiles: StoredTiles
-  readonly #levels: number
-  readonly #path = new Map<number, { readonly tile: Tile; readonly bytes: Uint8Array }>()
-
-  constructor(tiles: StoredTiles) {
-    this.#tiles = tiles
-    this.#levels = edgeTilesOf(tiles.size).length
-  }
-
-  async descendTo(index: bigint): Promise<void> {
-    for (let level = this.#levels - 1; level >= 0; level--) {
-      const tile = tileAt(level, index >> BigInt(tileHeight * level), this.#tiles.size)
-      // Skip a level whose tile is already verified, or does not exist because the tile below is partial.
-      if (tile === null || this.#path.get(level)?.tile.index === tile.index) continue
-      const bytes = await this.#tiles.tile(tile)
-      this.#checkBelow(tile, bytes)
-      this.#path.set(level, { tile, bytes })
-    }
-  }
-
-  /** A partial tile is at the right edge, which was already verified against the root. */
-  #checkBelow(tile: Tile, bytes: Uint8Array): void {
-    if (tile.width < tileWidthMax) return
-    const above = this.#path.get(tile.level + 1)
-    invariant(above !== undefined, 'a full tile has a hash above it')
-    const hash = hashIn(above.bytes, Number(tile.index % BigInt(tileWidthMax)))
-    if (isSameBytes(subtreeRoot(bytes, 0, tileWidthMax), hash)) return
-    const file = join(this.#tiles.directory, pathOf({ kind: 'hashes', tile }))
-    throw tilesDamaged(file, 'does not match the hash above it')
   }
 }

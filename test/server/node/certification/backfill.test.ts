@@ -269,6 +269,53 @@ await t.test('a record edited on the disk is found, and fetched again', async (t
   }
 })
 
+await t.test('a damaged full tile is found by any read, and fetched again', async (t) => {
+  const leaves = Array.from({ length: 1100 }, (_, at) => ({
+    bytes: Buffer.from(`entry ${at}`),
+    parts: [],
+  }))
+  // All are written at once, so the log has no partial tiles of a smaller size.
+  const written = async (disk: MemoryAuditLogDisk) => {
+    const store = disk.open()
+    await store.continueAt({ size: 0, frontier: [] })
+    await store.append(leaves)
+    await store.flush()
+    return store
+  }
+  const store = await written(new MemoryAuditLogDisk())
+  const honest: Answers = (wanted) => leafAnswers({ ...holder, store }, wanted)
+  for (const file of ['0/002', 'entries/002']) {
+    const disk = new MemoryAuditLogDisk()
+    const auditLog = await written(disk)
+    let damaged = 0
+    auditLog.onDamaged(() => (damaged += 1))
+    const bytes = disk.synced.contents.get(`/log/tlog/tile/${file}`)
+    if (bytes === undefined) throw new Error(`there is no ${file}`)
+    bytes[30] = (bytes[30] ?? 0) ^ 1
+    await t.rejects(auditLog.resource(`tile/${file}`), { code: 'TILES_DAMAGED' }, file)
+    t.equal(damaged, 1)
+    if (file === '0/002')
+      await t.rejects(auditLog.consistency(600, 1100), { code: 'TILES_DAMAGED' })
+
+    t.match(await auditLog.verify(() => Promise.resolve()), { code: 'TILES_DAMAGED' })
+    t.equal(auditLog.gap?.from, 512)
+    const backfill = new Backfill({
+      auditLog,
+      ...peersOf({ honest }),
+      clock: hurried,
+      machine,
+      log,
+    })
+    backfill.start()
+    await until(() => auditLog.gap === null)
+    await backfill.stop()
+    t.equal(await auditLog.verify(() => Promise.resolve()), null)
+    t.same(await auditLog.consistency(600, 1100), await store.consistency(600, 1100))
+    await auditLog.close()
+  }
+  await store.close()
+})
+
 await t.test('a hash that has rotted never passes for another history', async (t) => {
   const rest = () => Promise.resolve()
   const disk = new MemoryAuditLogDisk()

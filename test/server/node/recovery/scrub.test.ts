@@ -48,6 +48,8 @@ async function setup(
   options: {
     readonly everyHours?: number
     readonly isUnchecked?: boolean
+    /** If not set, the check after the start is over, and has found nothing. */
+    readonly isAtStart?: boolean
     readonly records?: () => Iterable<void>
     readonly verify?: (first: LogIndex) => Promise<LogIndex | null>
     readonly leaves?: (rest: () => Promise<void>) => Promise<CountersignError | null>
@@ -59,6 +61,7 @@ async function setup(
   const asked: number[] = []
   const failures: unknown[] = []
   const verify = options.verify ?? (() => Promise.resolve(null))
+  let leaves = options.isAtStart === true ? options.leaves : undefined
   const scrub = new Scrub({
     snapshotStore: await new MemorySnapshotDisk('c1'.repeat(32)).open(),
     stateStore: { verify: () => Promise.resolve(void read.push('tables')) },
@@ -70,7 +73,7 @@ async function setup(
         return verify(first)
       },
     },
-    auditLog: { verify: options.leaves ?? (() => Promise.resolve(null)) },
+    auditLog: { verify: (rest) => leaves?.(rest) ?? Promise.resolve(null) },
     leavesLost: () => said.push('lost'),
     clock,
     everyHours: options.everyHours ?? 2,
@@ -79,6 +82,11 @@ async function setup(
   })
   t.teardown(() => scrub.stop())
   scrub.start()
+  if (options.isAtStart !== true && options.everyHours !== 0) {
+    clock.next()
+    await clock.untilWaiting()
+    leaves = options.leaves
+  }
   return { clock, scrub, asked, failures, said, read }
 }
 
@@ -150,6 +158,18 @@ await t.test('damaged leaves are told, and the node goes on', async (t) => {
   t.strictSame(said, ['error', 'lost'])
   t.equal(clock.waiting[0]?.ms, 2 * hourMs, 'the next time')
   t.strictSame(failures, [])
+})
+
+await t.test('the leaves are read soon after a start, and nothing else', async (t) => {
+  const damage = new CountersignError('TILES_DAMAGED', 'a tile does not match the hash above it')
+  const { clock, said, read, asked } = await setup(t, {
+    isAtStart: true,
+    leaves: () => Promise.resolve(damage),
+  })
+  t.ok(clock.next() <= 60_000)
+  await clock.untilWaiting()
+  t.strictSame([said, read, asked], [['error', 'lost'], [], []])
+  t.equal(clock.waiting[0]?.ms, 2 * hourMs, 'the next time')
 })
 
 await t.test('zero hours: never; and a stop does not wait for the pause', async (t) => {

@@ -111,6 +111,7 @@ await t.test(
   async (t) => {
     const files = await grown([1400])
     const tiles = new StoredTiles('log', 1400n, files, { known: new TileCache() })
+    const top = files.contents.get('log/tile/1/000.p/5')!
     for (const tile of ['nothing', '0/002', '1/000.p/5']) {
       files.contents.delete(`log/tile/${tile}`)
       for (const size of [701, 768, 1000, 1024, 1400]) {
@@ -120,6 +121,7 @@ await t.test(
         t.same(path.map(hex), tree.path(700, size).map(hex), `at ${size} without ${tile}`)
       }
     }
+    files.contents.set('log/tile/1/000.p/5', top)
     const bundle = files.contents.get('log/tile/entries/001')!
     // `entry NNN` after two bytes of length.
     bundle[11 * 44 + 10]! ^= 1
