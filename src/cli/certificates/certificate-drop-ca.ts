@@ -4,6 +4,7 @@ import type { Command } from 'commander'
 import { certificatesIn, summaryOf } from '../../base/certificates.js'
 import { askNodes, distributeCa, listedMembers } from './distribute-ca.js'
 import { issuerUsedBy, newCaKeyName } from '../../tasks/provisioning/index.js'
+import { readerName } from '../../domain/wording/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput } from '../../base/failures.js'
@@ -11,11 +12,13 @@ import { exists } from '../../base/durable-files.js'
 
 interface Options {
   readonly withoutSilent?: true
+  readonly withoutEdges?: true
 }
 
 export function define(command: Command, open: OpenSession): void {
   command
     .option('--without-silent', 'continue even if a node does not answer; it may be locked out')
+    .option('--without-edges', 'continue even if an edge needs the old CA; it will be cut off')
     .addHelpText('after', remarks)
     .action(async (options: Options) => {
       const session = open()
@@ -47,6 +50,16 @@ export function define(command: Command, open: OpenSession): void {
           'Start the node and try again. If it has a new certificate or will never return, add --without-silent.',
         )
       }
+      const edges = [...answers.values()]
+        .flatMap(({ readers = [] }) => readers)
+        .filter(({ kind }) => kind === 'old-ca')
+      if (edges.length > 0 && options.withoutEdges !== true) {
+        const names = new Set(edges.map(readerName))
+        throw badInput(
+          [...names].map((name) => `${name} still needs the old CA.`).join(' '),
+          'Give each the new ca.pem, and run `countersign certificate renew edge.pem` if it has a certificate. Try again half a minute later. To cut them off, add --without-edges.',
+        )
+      }
       // Rename the key before waiting for the nodes, so that an interruption leaves the remaining CA's key in place.
       const newKeyFile = path.join(directory, newCaKeyName)
       const keyFile = path.join(directory, 'ca.key.pem')
@@ -73,6 +86,6 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-The last step of replacing a CA. It refuses while a node uses a certificate from
-the old CA. Renew the certificates of edges first, or their clients will refuse
-them.`
+The last step of replacing a CA. It refuses while a node or an edge uses a
+certificate from the old CA, or an edge lacks the new ca.pem. It cannot see an
+edge that is stopped or cut off, or that runs 0.6.`

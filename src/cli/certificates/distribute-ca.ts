@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ClusterNode } from '../../client/api/index.js'
+import type { ClusterNode, StatusView } from '../../client/api/index.js'
 import { askEveryNode } from '../nodes/ask-every-node.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -67,7 +67,7 @@ function lineFor({ id, state }: CaDistribution['nodes'][number], file: string): 
 }
 
 /** Nodes that do not answer or were removed are left out. */
-export async function askNodes(session: Session): Promise<ReadonlyMap<string, NodeCertificates>> {
+export async function askNodes(session: Session): Promise<ReadonlyMap<string, StatusView>> {
   const client = await session.client({ proven: false, anonymous: true })
   const members = (await askEveryNode(client, session.eachNodeMs)).filter(({ removed }) => !removed)
   return new Map(members.map((status) => [status.nodeId, status]))

@@ -5,6 +5,7 @@ import type { ErrorCode } from '../../base/error-table.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
+import { isReceiptRestricted } from '../../base/refusals/read-texts.js'
 import {
   auditMethods,
   changesMethods,
@@ -32,6 +33,7 @@ import { Proofs } from './proofs.js'
 import { ProvenReads, type PlainReads, type ReadFrom } from './proven-reads.js'
 import { messageLifeMs, SigningTime } from './signing-time.js'
 import { ReroutingSubmitStream } from './submit-stream.js'
+import { tellUpstreams } from './tell-upstreams.js'
 import type {
   CallOptions,
   ConfigReadOptions,
@@ -305,7 +307,14 @@ export function openClient(options: ConnectOptions): OpenedClient {
     },
 
     get: (path, readOptions = {}) => reads.get(path, readOptions),
-    list: (prefix, readOptions = {}) => reads.list(prefix, readOptions),
+    list: (prefix, readOptions = {}) =>
+      reads.list(prefix, readOptions).catch(async (thrown: unknown) => {
+        const error = CountersignError.from(thrown)
+        // A replica that cannot verify its first values never watches or reports, so no node would know of it.
+        if (error.code === 'UNPROVEN' && !isReceiptRestricted(error))
+          await tellUpstreams(client, [{ kind: 'stuck' }], readOptions.signal)
+        throw thrown
+      }),
 
     history: (path, query = {}) =>
       allPages(query.limit, async (limit, before) => {

@@ -420,7 +420,7 @@ export interface CountersignClient {
       readonly known?: number
       /** The size of the proof's second tree. Default: that of the checkpoint. */
       readonly size?: number
-      /** What an edge has seen of its own readers. */
+      /** What an edge has seen of its own readers, or a reader of itself. */
       readonly readers?: StatusView['readers']
     },
   ): Promise<GetCheckpointResponse>

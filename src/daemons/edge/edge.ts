@@ -1,6 +1,7 @@
 /** An edge is a non-voting copy of the configuration that keeps serving when its upstreams are down. */
 import { ServedReceipts } from './served-receipts.js'
 import type { CountersignError } from '../../base/errors.js'
+import { certificatesOrNone, issuerOf, summaryOf } from '../../base/certificates.js'
 import { warn } from '../../client/library/config.js'
 import { prefixesIn } from '../../base/prefixes.js'
 import { Callers } from '../../server/api/access/index.js'
@@ -110,7 +111,9 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
       wallMs: () => copy.nowMs(reports.nowMs()),
       ...(audience !== undefined && { audience }),
     })
-    const sightings = new Sightings()
+    const trustedCas = (): string =>
+      textOf(typeof options.ca === 'function' ? options.ca() : options.ca)
+    const sightings = new Sightings(undefined, trustedCas)
     const server = createEdgeServer({
       guests: sightings.guests,
       source: port,
@@ -131,6 +134,7 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     undo.push(() => disk.stop())
     follower.readers = () => [
       ...findOwnTroubles(status(), unreadable.problem !== null, disk.usage),
+      ...findNeededCa(trustedCas(), grpc?.tls === 'plaintext' ? '' : textOf(grpc?.tls.certificate)),
       ...sightings.current(),
       ...sightings.guests.current(),
     ]
@@ -176,4 +180,16 @@ function* findOwnTroubles(
   if (disk !== undefined && findShortage(disk)?.isFault === true) yield { kind: 'disk-full', disk }
   if (alarms.count > 0) yield { kind: 'alarm' }
   if (certificate !== null && certificate.problem !== null) yield { kind: 'certificate' }
+}
+
+/** Names the CA of its own certificate, or else the newest that it trusts. Its upstream knows whether that one is old. */
+function findNeededCa(trusted: string, certificate: string): readonly ReaderFinding[] {
+  const authorities = certificatesOrNone(trusted)
+  const [own] = certificatesOrNone(certificate)
+  const needed = (own && issuerOf(own, authorities)) ?? authorities.at(-1)
+  return needed === undefined ? [] : [{ kind: 'old-ca', ca: summaryOf(needed).fingerprint }]
+}
+
+function textOf(pem: Uint8Array | string = ''): string {
+  return typeof pem === 'string' ? pem : new TextDecoder().decode(pem)
 }

@@ -8,6 +8,7 @@ import { CountersignError } from '../../base/errors.js'
 import {
   Follower,
   skippedError,
+  tellUpstreams,
   type Freshness,
   type FreshnessEvents,
   type SettledEvent,
@@ -161,14 +162,14 @@ export class CopyFollower {
   async #pollCheckpoint(): Promise<void> {
     const { client, replica, wallMs } = this.#ports
     const { address } = this.#follower
-    if (address === null) return
+    if (address === null) return this.#tellIfStuck()
     // A stale upstream may itself be partitioned, so try another one.
     const isOld = replica.ageMs(wallMs()) > staleMs && wallMs() - this.#sinceMs > staleMs
     if (isOld && client.addresses.length > 1) this.#follower.moveOn()
     const how = {
       deadlineMs: answerMs,
       signal: this.#stop.signal,
-      readers: this.readers(),
+      readers: this.#findings(),
     }
     const { checkpoint, revision } = await client.checkpoint(address, how)
     try {
@@ -180,6 +181,18 @@ export class CopyFollower {
     }
     this.#problem = null
     if (replica.isCaughtUp) this.#onProgress()
+  }
+
+  #findings(): NonNullable<StatusView['readers']> {
+    const { revision } = this.#ports.replica.view
+    const stuck = this.above.stuck === null ? [] : [{ kind: 'stuck', isEdge: true, revision }]
+    return [...stuck, ...(this.readers() ?? [])]
+  }
+
+  /** A copy that refuses all that it is sent has no upstream most of the time. */
+  async #tellIfStuck(): Promise<void> {
+    if (this.above.stuck === null) return
+    await tellUpstreams(this.#ports.client, this.#findings(), this.#stop.signal)
   }
 
   #reportLack(): void {

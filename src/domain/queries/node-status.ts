@@ -199,6 +199,7 @@ export interface ReaderFinding {
   readonly revision?: number
   readonly disk?: DiskUsage
   readonly prefix?: string
+  readonly ca?: string
 }
 
 export interface DiskUsage {

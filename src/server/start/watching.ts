@@ -105,7 +105,7 @@ function findSignalProblems(
 }
 
 async function startUnits(
-  { config }: NodeParts,
+  { config, certificates }: NodeParts,
   { node, machine }: Engine,
   detected: Pick<Fleet, 'signalProblems' | 'findings'>,
   stopOrder: StopOrder,
@@ -117,6 +117,7 @@ async function startUnits(
     reads: machine.reads,
     clock: node.clock,
     peers: node.peerReports,
+    trustedCas: () => certificates.identity.ca,
     review: node.serviceReview,
     trials: new TrialDispatcher({
       node,

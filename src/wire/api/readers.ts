@@ -15,4 +15,5 @@ export const readerFinding = message(() => countersign.v1.ReaderFinding, {
   revision: optional(uint64),
   disk: optional(diskUsage),
   prefix: optional(text),
+  ca: optional(text),
 }) satisfies Converts<ReaderFinding>

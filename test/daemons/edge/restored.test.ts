@@ -2,6 +2,8 @@
 /** Edges of a cluster that was restored from a backup which lacks what they have seen. */
 import path from 'node:path'
 import t, { type Test } from 'tap'
+import { startConfigApi } from '../../../src/server/api/grpc/index.js'
+import { Sightings } from '../../../src/server/api/reports/index.js'
 import { day, json, minute, signerOf } from '../../support/state-machine/harness.js'
 import { until } from '../../support/in-process-cluster.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
@@ -106,6 +108,23 @@ async function refusing(t: Test, on: Upstream, directory: string) {
   await until(() => below.edge.status().stuck?.code === 'UNPROVEN')
   return { ...below, why: below.edge.status().stuck?.message }
 }
+
+await t.test('an edge that refuses what it is sent says so to its upstream', async (t) => {
+  const { directory } = await before(t)
+  const drill = backedUp()
+  drill.restore('lives')
+  const on = await upstream(t, drill)
+  const sightings = new Sightings()
+  const told = t.capture(sightings, 'passedOn')
+  const port = { listen: '127.0.0.1:0', tls: 'plaintext', sightings } as const
+  const api = await startConfigApi({ ...port, source: on.node })
+  t.teardown(() => api.stop())
+  const { edge } = await refusing(t, { ...on, address: api.address }, directory)
+  await until(() => told.calls.length > 0)
+  t.match(told.calls[0]?.args[1], [
+    { kind: 'stuck', isEdge: true, revision: edge.status().revision },
+  ])
+})
 
 await t.test('an edge takes no restore that is dated in the future', async (t) => {
   const { directory } = await before(t)

@@ -8,6 +8,7 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import { ProcessCluster, type Outcome } from '../../../cluster/testing/harness/process-cluster.js'
+import { startServer } from '../../../cluster/testing/harness/server-process.js'
 import { connect, readClusterDirectory } from '../../../src/client/api/index.js'
 import { openConfig } from '../../../src/client/library/index.js'
 import { authorityOf } from '../../../src/tasks/provisioning/authority.js'
@@ -83,6 +84,40 @@ await t.test('the CA is replaced, and nobody notices', async (t) => {
   await t.rejects(late.get(setting), { code: 'CERTIFICATE_MISFIT' }, 'the old CA is gone')
   t.match(JSON.stringify(resultOf(await stage.countersign('get', setting))), String(written))
   t.same(processes(), started, 'no node was restarted')
+})
+
+await t.test('the old CA is not dropped while an edge needs it', async (t) => {
+  const stage = await ProcessCluster.open()
+  t.teardown(() => stage.close())
+  const { directory } = stage
+  const own = path.join(directory, 'edge')
+  resultOf(await stage.countersign('edge', 'certificate', '127.0.0.1', '--out', own))
+  const edge = await startServer([
+    'edge',
+    `--dir=${directory}`,
+    '--http=127.0.0.1:0',
+    '--grpc=127.0.0.1:0',
+    `--certificate=${own}.pem`,
+    `--certificate-key=${own}.key.pem`,
+  ])
+  t.teardown(() => edge.kill('SIGKILL'))
+  const untilNamed = (isNamed: boolean) =>
+    stage.until(
+      `the edge is ${isNamed ? '' : 'not '}named`,
+      () => Promise.all(stage.client.addresses.map((address) => stage.client.status(address))),
+      (all) => JSON.stringify(all).includes('old-ca') === isNamed,
+    )
+
+  resultOf(await stage.countersign('certificate', 'new-ca'))
+  resultOf(await stage.countersign('certificate', 'renew'))
+  await untilNamed(true)
+  t.match(await stage.countersign('certificate', 'drop-ca'), {
+    ok: false,
+    error: { code: 'INPUT_INVALID', message: /edge at .* still needs the old CA/ },
+  })
+  resultOf(await stage.countersign('certificate', 'renew', `${own}.pem`))
+  await untilNamed(false)
+  t.match(await stage.countersign('certificate', 'drop-ca'), { ok: true })
 })
 
 await t.test('a node whose certificate has ended is mended while it runs', async (t) => {

@@ -8,6 +8,7 @@ import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { startServer } from '../../../cluster/testing/harness/server-process.js'
 import { connect } from '../../../src/client/api/index.js'
 import { evaluateCluster } from '../../../src/domain/wording/review/index.js'
+import { ExampleLog } from '../../support/example-log.js'
 import { lowerLevel } from '../../support/older-cluster.js'
 
 await t.test(
@@ -64,6 +65,13 @@ await t.test(
       await verdictWith('reader-restricted', () => anonymous.list('/prod/shop/').catch(() => null)),
       { state: 'healthy' },
     )
+
+    // It trusts another log, so it cannot verify its first values, and never watches.
+    const policy = `log ${new ExampleLog(1).vkey}\nquorum none\n`
+    const starting = connect({ addresses: [first], ca, local: true, trust: { policy } })
+    t.teardown(() => starting.close())
+    await t.rejects(starting.list('/prod/web/'), { code: 'UNPROVEN' })
+    t.match(await verdictWith('cannot verify its values'), { state: 'healthy' })
 
     const own = path.join(directory, 'nodes', 'node-2', 'certificate')
     const edge = await startServer<{ readonly grpc: string }>([

@@ -112,6 +112,10 @@ export class Life {
     await countersign(this.chaos, 'certificate', 'renew')
     await this.readers.renewEdge()
     await this.#restartInTurn()
+    await waitFor('The renewed edge still needs the old CA.', settlesWithinMs, async () => {
+      const status = await countersign(this.chaos, 'status')
+      return !JSON.stringify(status).includes('old-ca')
+    })
     await countersign(this.chaos, 'certificate', 'drop-ca')
   }
 

@@ -142,10 +142,15 @@ function explain({
         'needs a new certificate',
         'See docs/operating/runbook.md#an-edge-certificate-expires',
       ]
+    case 'old-ca':
+      return [
+        'still needs the old CA',
+        'Give it the new ca.pem, and run `countersign certificate renew edge.pem` if it has a certificate. See docs/operating/install.md#replace-the-ca',
+      ]
     default:
       return [
-        `cannot follow beyond index ${revision}`,
-        'It asks for the same change again and again, and its log says why. If it runs an older version than the nodes, upgrade it. See docs/reference/delivery.md#when-a-reader-is-stale',
+        revision === 0 ? 'cannot verify its values' : `cannot follow beyond index ${revision}`,
+        'It refuses what it is sent, and its log says why. If it runs an older version than the nodes, upgrade it. See docs/reference/delivery.md#when-a-reader-is-stale',
       ]
   }
 }

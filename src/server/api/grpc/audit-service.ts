@@ -7,7 +7,7 @@ import type { ReaderPort } from '../access/index.js'
 import * as fields from './fields.js'
 import { unary } from './handlers.js'
 import { namedReceipts, receiptSet } from './more-receipts.js'
-import { callerOf, noteRefusedReceipt, type ReaderContext } from './observe-readers.js'
+import { callerOf, isService, noteRefusedReceipt, type ReaderContext } from './observe-readers.js'
 
 export function auditService(
   context: ReaderContext,
@@ -39,7 +39,10 @@ export function auditService(
     getReceipt,
     getCheckpoint: unary(context, auditMethods.getCheckpoint, async (request, { peer }) => {
       const { known, size, readers } = request
-      if (readers) context.sightings?.passedOn(callerOf(context, peer), readers)
+      if (readers) {
+        const caller = callerOf(context, peer)
+        context.sightings?.passedOn(caller, readers, isService(node.present, caller))
+      }
       // A caller that gives a size already has its checkpoint and only wants a proof.
       if (size === 0) await node.audit.upToDate()
       const note = node.audit.checkpoint()

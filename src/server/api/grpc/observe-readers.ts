@@ -89,8 +89,11 @@ export function noteRefusedReceipt(
   const { person = null } = who
   if (!present.filterFor(person).seesPartOf(changeId)) return
   if (sightings.attempt(who, `${peer} ${changeId}`)() < 2) return
-  // A person's commands ask for receipts too, and their failure stops no service.
-  const entry = person === null ? undefined : present.get(`/sys/people/${person}`, 'tree')
-  const isFault = documentIn('person', entry)?.kind === 'service'
-  sightings.note({ ...who, kind: 'restricted', isFault })
+  sightings.note({ ...who, kind: 'restricted', isFault: isService(present, who) })
+}
+
+/** A person's commands verify too, and their failure stops no service. */
+export function isService(present: PresentState, { person }: Who): boolean {
+  const entry = person === undefined ? undefined : present.get(`/sys/people/${person}`, 'tree')
+  return documentIn('person', entry)?.kind === 'service'
 }

@@ -70,8 +70,8 @@ function* conditionsIn({
   if (audit !== null && isOld(audit.certified)) yield ['not-certified', '', 2 * minute]
   if (audit?.missing) yield ['audit-incomplete', nodeId, 10 * minute]
   if (raft.role === 'leader') {
-    for (const { name, cosigned } of witnesses)
-      if (isOld(cosigned)) yield ['witness-silent', name, 2 * minute]
+    for (const { name, cosigned, problem } of witnesses)
+      if (isOld(cosigned) || problem !== null) yield ['witness-silent', name, 2 * minute]
     for (const { id, matchIndex } of raft.peers) {
       if (raft.lastIndex - matchIndex > lagMax) yield ['lagging', id, 3 * minute]
     }

@@ -32,6 +32,8 @@ export interface NodeReportsOptions extends Pick<
   readonly peers: PeerReports
   /** The detector's key, with which this node relays plain reports. */
   readonly key: Signer | null
+  /** Returns the content of ca.pem. */
+  readonly trustedCas?: () => string
 }
 
 /** One frame in this time, of about this size, leaves the stream to a peer free for Raft's messages. */
@@ -82,7 +84,13 @@ export class NodeReports implements Fleet {
     this.trials = options.trials
     this.deliveries = options.deliveries
     this.signalProblems = options.signalProblems
-    this.#survey = new ReaderSurvey(this, present, () => this.#listening.now())
+    this.#survey = new ReaderSurvey(
+      this,
+      present,
+      () => this.#listening.now(),
+      undefined,
+      options.trustedCas,
+    )
     this.incidents = new IncidentSurvey(this, options.reads)
     this.skippedStages = new SkippedStagesCheck(this, options.reads)
     this.sightings = this.#survey.sightings

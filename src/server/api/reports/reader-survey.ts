@@ -48,12 +48,13 @@ export class ReaderSurvey {
     present: PresentState,
     wallMs: () => number,
     nowMs: () => number = () => performance.now(),
+    trustedCas?: () => string,
   ) {
     this.#fleet = fleet
     this.#present = present
     this.#nowMs = nowMs
     this.#wallMs = wallMs
-    this.sightings = new Sightings(nowMs)
+    this.sightings = new Sightings(nowMs, trustedCas)
   }
 
   heard(peer: string, list: readonly ReaderFinding[], guests: readonly ReaderFinding[]): void {

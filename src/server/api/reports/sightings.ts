@@ -1,5 +1,7 @@
 /** What a node or an edge has recently seen of readers that cannot follow. Any caller can add to it. */
 import { isIP } from 'node:net'
+import { certificatesOrNone, summaryOf } from '../../../base/certificates.js'
+import { definedFields } from '../../../base/defined-fields.js'
 import { isId, isPath } from '../../../core/approval/index.js'
 import { selectFindings } from '../../../domain/wording/review/index.js'
 import { sha256OfText } from '../../../core/signing/index.js'
@@ -14,6 +16,7 @@ import {
 } from './limits.js'
 
 type Caller = Pick<ReaderFinding, 'person' | 'host'>
+type BySource = Map<string, Map<string, Sighting>>
 
 interface Sighting {
   readonly finding: ReaderFinding
@@ -22,18 +25,19 @@ interface Sighting {
 
 /** Anonymous callers have a room of their own, so that they cannot push out what is known of the others. */
 interface Room {
-  readonly bySource: Map<string, Map<string, Sighting>>
+  readonly bySource: BySource
   readonly attempts: Map<string, { readonly count: number; readonly endedMs: number }>
 }
 
-const kindsOfEdges: readonly string[] = ['lost-access', 'disk-full', 'alarm', 'certificate']
-const kindsAtEdges: readonly string[] = [
-  ...kindsOfEdges,
+const kindsOfEdges: readonly string[] = [
+  'lost-access',
+  'disk-full',
+  'alarm',
+  'certificate',
+  'old-ca',
   'stuck',
-  'restricted',
-  'skipping',
-  'locked-out',
 ]
+const kindsAtEdges: readonly string[] = [...kindsOfEdges, 'restricted', 'skipping', 'locked-out']
 /** An edge repeats what it sees every five seconds. */
 const passedOnMs = 12_000
 
@@ -43,7 +47,16 @@ export class Sightings {
   readonly #anonymous: Room = { bySource: new Map(), attempts: new Map() }
   readonly #identified: Room = { bySource: new Map(), attempts: new Map() }
 
-  constructor(nowMs: () => number = () => performance.now()) {
+  readonly #trustedCas: () => string
+  /** The edges that need each trusted CA, oldest first. They are known before a new CA comes, so that none is missed. */
+  #byCa: { readonly pem: string; readonly edges: ReadonlyMap<string, BySource> } = {
+    pem: '',
+    edges: new Map(),
+  }
+
+  /** `trustedCas` returns the content of ca.pem. */
+  constructor(nowMs: () => number = () => performance.now(), trustedCas: () => string = () => '') {
+    this.#trustedCas = trustedCas
     this.#nowMs = nowMs
     this.guests = new Guests(nowMs)
   }
@@ -52,22 +65,23 @@ export class Sightings {
     this.#keep(finding, finding, sightingMs)
   }
 
-  /** Takes an edge's word for itself and its readers. That word is worth no more than the edge's own identity. */
-  passedOn(edge: Caller, findings: readonly ReaderFinding[]): void {
+  /**
+   * Takes an edge's word for itself and its readers. That word is worth no more than the edge's own identity. Any other
+   * reader can say that it is stuck, which is a fault only if it `isService`.
+   */
+  passedOn(edge: Caller, findings: readonly ReaderFinding[], isService = false): void {
     const taken = [
       ...findings.filter(({ kind }) => kindsAtEdges.includes(kind)).slice(0, sightingsPerSourceMax),
       ...findings.filter(isGuest).slice(0, guestsMax),
     ]
     for (const one of taken) {
-      const { kind, person, name, host = '', disk, prefix = '/' } = one
+      const { kind, person, name, host = '', disk, revision, ca, prefix = '/' } = one
       if (prefix !== '/' && !isPath(prefix.replace(/\/$/, ''))) continue
       if (host === '' && kindsOfEdges.includes(kind)) {
-        const isFault = edge.person !== undefined
-        this.#keep(
-          edge,
-          { ...edge, kind, isEdge: true, isFault, ...(disk && { disk }) },
-          passedOnMs,
-        )
+        const isEdge = kind !== 'stuck' || one.isEdge === true
+        const isFault = isEdge ? edge.person !== undefined : isService
+        const finding = { ...edge, kind, isEdge, isFault, ...definedFields({ disk, revision, ca }) }
+        this.#keep(edge, finding, isEdge ? passedOnMs : sightingMs)
         continue
       }
       const areIds = [person, name].every((id) => id === undefined || isId(id))
@@ -99,11 +113,25 @@ export class Sightings {
 
   /** Returns as many as a verdict shows, and forgets those that have not been seen again. */
   current(): readonly ReaderFinding[] {
-    const rooms = [this.#identified, this.#anonymous]
-    return selectFindings(rooms.flatMap(({ bySource }) => this.#sweep(bySource)))
+    const ofOldCas = [...this.#edgesByCa().values()].slice(0, -1)
+    const rooms = [this.#identified.bySource, this.#anonymous.bySource, ...ofOldCas]
+    return selectFindings(rooms.flatMap((bySource) => this.#sweep(bySource)))
   }
 
-  #sweep(bySource: Room['bySource']): readonly ReaderFinding[] {
+  #edgesByCa(): ReadonlyMap<string, BySource> {
+    const pem = this.#trustedCas()
+    if (pem !== this.#byCa.pem) {
+      const { edges } = this.#byCa
+      const cas = certificatesOrNone(pem).map((one) => summaryOf(one).fingerprint)
+      this.#byCa = {
+        pem,
+        edges: new Map(cas.map((ca) => [ca, edges.get(ca) ?? (new Map() as BySource)])),
+      }
+    }
+    return this.#byCa.edges
+  }
+
+  #sweep(bySource: BySource): readonly ReaderFinding[] {
     const nowMs = this.#nowMs()
     const found: ReaderFinding[] = []
     for (const [source, sightings] of bySource) {
@@ -118,8 +146,12 @@ export class Sightings {
 
   #keep(from: Caller, seen: ReaderFinding, forMs: number): void {
     // Everybody may see the verdict, so it names no path.
-    const { prefix: _prefix, ...finding } = seen
-    const { bySource } = this.#roomOf(from)
+    const { prefix: _prefix, ...shown } = seen
+    const isOfCa = seen.kind === 'old-ca'
+    // Such an edge works, until that CA is dropped.
+    const finding = isOfCa ? { ...shown, isFault: false } : shown
+    const bySource = isOfCa ? this.#edgesByCa().get(seen.ca ?? '') : this.#roomOf(from).bySource
+    if (bySource === undefined) return
     const { kind, person, host, name, isEdge, isFault } = finding
     const source = from.person ?? from.host ?? ''
     const sightings = bySource.get(source) ?? new Map<string, Sighting>()

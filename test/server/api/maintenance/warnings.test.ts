@@ -35,6 +35,21 @@ await t.test('a condition must last without a break', async (t) => {
       2,
       { witnesses: [{ name: 'w', url: '', cosigned: null, problem: 'down', alarm: null }] },
     ],
+    [
+      'witness-silent',
+      2,
+      {
+        witnesses: [
+          {
+            name: 'w',
+            url: '',
+            cosigned: { size: 1, ageMs: 0 },
+            problem: 'it knows none of the log keys',
+            alarm: null,
+          },
+        ],
+      },
+    ],
     ['rollout-held', 30, { machine: { ...machine, rollouts: fake.machine.rollouts } }],
     ['lagging', 3, { raft: { ...fake.raft, lastIndex: 50_000 as LogIndex } }],
   ]

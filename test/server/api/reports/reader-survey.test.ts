@@ -161,6 +161,21 @@ await t.test('the word of an anonymous edge is no fault, and carries no text of 
   t.end()
 })
 
+await t.test(
+  'a reader that says that it is stuck is a fault if it is a service or an edge',
+  async (t) => {
+    const sightings = new Sightings(() => 0)
+    sightings.passedOn({ person: 'alice' }, [{ kind: 'stuck' }])
+    sightings.passedOn({ person: 'shop' }, [{ kind: 'stuck' }], true)
+    sightings.passedOn({ person: 'west' }, [{ kind: 'stuck', isEdge: true, revision: 7 }])
+    t.same(sightings.current(), [
+      { person: 'shop', kind: 'stuck', isEdge: false, isFault: true },
+      { person: 'west', kind: 'stuck', isEdge: true, isFault: true, revision: 7 },
+      { person: 'alice', kind: 'stuck', isEdge: false, isFault: false },
+    ])
+  },
+)
+
 await t.test('only attempts that follow each other soon are repeats', (t) => {
   let nowMs = 0
   const sightings = new Sightings(() => nowMs++)
