@@ -1,4 +1,5 @@
-import type { CountersignClient, StatusView } from './types.js'
+import type { ReaderFinding } from '../../domain/queries/index.js'
+import type { CountersignClient } from './types.js'
 
 /** The reader has its own failure to report, which must not wait for long. */
 const deadlineMs = 1000
@@ -9,7 +10,7 @@ const deadlineMs = 1000
  */
 export async function tellUpstreams(
   client: Pick<CountersignClient, 'addresses' | 'checkpoint'>,
-  readers: NonNullable<StatusView['readers']>,
+  readers: readonly ReaderFinding[],
   signal?: AbortSignal,
 ): Promise<void> {
   // With a size, a node answers without waiting for a new checkpoint.

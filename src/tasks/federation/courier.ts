@@ -32,10 +32,21 @@ import { exactOps, previewMessage, quotableReason, tierIn } from '../../client/c
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { maxOf } from '../../base/lists.js'
-import { carriedOps, checkOrigin, type ProvenOrigin } from '../../core/state-machine/index.js'
+import {
+  carriedOps,
+  checkOrigin,
+  listedNodesOf,
+  type ProvenOrigin,
+} from '../../core/state-machine/index.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
 import { falseAlarmsIn, withFalseAlarms } from '../../domain/risk/index.js'
-import { decodeReceiptFile, excerptOf, renderExcerpt } from '../../core/audit/receipt/index.js'
+import { checkCheckpoint } from '../../core/audit/index.js'
+import {
+  decodeReceiptFile,
+  excerptOf,
+  handoversIn,
+  renderExcerpt,
+} from '../../core/audit/receipt/index.js'
 import { decodePersonKey, type AsyncSigner } from '../../core/signing/index.js'
 import { readSigners, type Followed, type Route } from './followed.js'
 import type { Surveyed } from './survey.js'
@@ -147,7 +158,10 @@ async function fetchOrigin(
     .filter(({ publicKey }) => people.some((one) => one.publicKey === publicKey))
     .map((person) => decodePersonKey(person))
   const known = new Set(keys.flatMap((key) => (key.kind === 'ok' ? [key.keyId] : [])))
-  const proof = excerptOf(receipt, ({ keyId }) => known.has(keyId))
+  const excerpt = excerptOf(receipt, ({ keyId }) => known.has(keyId))
+  // Below feature level 19 the nodes here refuse handovers, so they are sent only if the listed nodes are not enough.
+  const isEnough = checkCheckpoint(excerpt.proof, listedNodesOf(cluster)).verdict === 'valid'
+  const proof = isEnough ? excerpt : { ...excerpt, handovers: handoversIn(receipt, cluster) }
   const named = { from, changeId, contentDigest }
   const origin: Origin = { ...named, stood: '0s', proofDigest: '' }
   const verdict = checkOrigin({ cluster, versions, origin, proof, now, level: featureLevelMax })

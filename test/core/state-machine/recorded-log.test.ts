@@ -9,6 +9,7 @@ import { recordEnded } from './record-ended-at-16.js'
 import { recordHeld } from './record-held-at-16.js'
 import { recordImports } from './record-imports-at-19.js'
 import { recordLinked } from './record-linked-at-16.js'
+import { recordFollowed } from './record-followed-at-19.js'
 import { recordFederated } from './record-federated.js'
 import { recordFirstValues } from './record-first-values-at-16.js'
 import { recordFoundedAtFifteen } from './record-founded-at-15.js'
@@ -95,6 +96,7 @@ const logs = {
   'private-at-18': recordPrivateAtEighteen,
   'login-at-18': recordLogin,
   'founded-with-login-at-18': recordFoundedWithLogin,
+  'followed-at-19': recordFollowed,
   'ratified-at-19': recordRatified,
   'usual-at-19': recordUsual,
   'imports-at-19': recordImports,

@@ -169,6 +169,8 @@ export const features = {
   unreadPaths: 19,
   /** A change that promotes values from staging depends on their source, as the second of two linked changes does. */
   promotedSources: 19,
+  /** A proof from another cluster can lead from the nodes in its document to their successors. */
+  followedNodes: 19,
   /** A rule can take reports from `reporters` although no such group exists, because invited services count as its members. */
   impliedReporters: 19,
   /** A change from another cluster leaves out excepted paths and waits for local secrets. Its authors are known by their ids. */

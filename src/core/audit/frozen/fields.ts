@@ -11,7 +11,11 @@ import { inclusionPathMax } from '../limits.js'
 import { isObject } from '../../../base/unknown-json.js'
 import { fromBase64 } from '../../signing/base64.js'
 import { parsed, malformed, type Parsed } from '../../signing/parsed.js'
-import { excerptApprovalsMax } from '../receipt/limits.js'
+import { excerptApprovalsMax, excerptHandoversMax } from '../receipt/limits.js'
+import { levelOneNode } from '../../approval/documents/node.js'
+import type { GenesisNode } from '../../approval/documents/types.js'
+import { by, uniqueListOf } from '../../approval/forms/shape.js'
+import { limits } from '../../approval/limits.js'
 
 /** Thrown for the first malformed field. Its message becomes the result of decoding. */
 export class MalformedField extends Error {}
@@ -21,14 +25,20 @@ export function expectSignedLeaf(
   at: string,
   forms?: SignatureForms,
 ): Omit<ProvenActivation, 'parts'> {
+  return {
+    ...expectProvenLeaf(of, at),
+    revision: expectEnvelope(of('revision'), `${at}revision`, forms),
+  }
+}
+
+function expectProvenLeaf(
+  of: (name: string) => Json,
+  at: string,
+): Pick<ProvenActivation, 'leaf' | 'proof'> {
   const proof = of('proof')
   const file = typeof proof === 'string' ? parseProofFile(new TextEncoder().encode(proof)) : null
   if (file?.kind !== 'ok') throw new MalformedField(`${at}proof: ${file?.why ?? 'it is no text'}`)
-  return {
-    leaf: expectObject(of('leaf'), `${at}leaf`),
-    proof: file.value,
-    revision: expectEnvelope(of('revision'), `${at}revision`, forms),
-  }
+  return { leaf: expectObject(of('leaf'), `${at}leaf`), proof: file.value }
 }
 
 export function expectState(json: Json): StateExtract {
@@ -94,19 +104,49 @@ export interface ReceiptExcerpt extends Omit<ProvenActivation, 'parts'> {
   readonly approvals: readonly Envelope[]
   /** Contains only the change's record. */
   readonly state: StateExtract
+  /** The changes of its nodes since its document here was written, in order (feature level 19). */
+  readonly handovers?: readonly ExcerptHandover[]
 }
 
-export function decodeExcerpt(json: Json, forms?: SignatureForms): Parsed<ReceiptExcerpt> {
+/** The leaf of a change of the nodes, and all nodes after it. */
+export interface ExcerptHandover extends Pick<ProvenActivation, 'leaf' | 'proof'> {
+  readonly nodes: readonly GenesisNode[]
+}
+
+export function decodeExcerpt(
+  json: Json,
+  forms?: SignatureForms,
+  mayHaveHandovers = false,
+): Parsed<ReceiptExcerpt> {
   try {
-    const of = expectFields(json, 'the proof', ['leaf', 'proof', 'revision', 'approvals', 'state'])
+    const hasHandovers = mayHaveHandovers && isObject(json) && Object.hasOwn(json, 'handovers')
+    const names = ['leaf', 'proof', 'revision', 'approvals', 'state']
+    const of = expectFields(json, 'the proof', hasHandovers ? [...names, 'handovers'] : names)
     const approvals = expectList(of('approvals'), 'approvals', excerptApprovalsMax)
     return parsed({
       ...expectSignedLeaf(of, '', forms),
       approvals: approvals.map((each) => expectEnvelope(each, 'approvals', forms)),
       state: expectState(of('state')),
+      ...(hasHandovers && {
+        handovers: expectList(of('handovers'), 'handovers', excerptHandoversMax).map(
+          expectHandover,
+        ),
+      }),
     })
   } catch (thrown) {
     if (!(thrown instanceof MalformedField)) throw thrown
     return malformed(thrown.message)
+  }
+}
+
+const nodeList = uniqueListOf(levelOneNode, by('id'), { min: 1, max: limits.nodesMax })
+
+function expectHandover(json: Json): ExcerptHandover {
+  const of = expectFields(json, 'a handover', ['leaf', 'proof', 'nodes'])
+  const nodes = of('nodes')
+  if (nodeList(nodes, 'nodes') !== null) throw new MalformedField('a handover has no list of nodes')
+  return {
+    ...expectProvenLeaf(of, 'handovers.'),
+    nodes: nodes as unknown as readonly GenesisNode[],
   }
 }

@@ -445,7 +445,7 @@ function followMembers(
     last = step.proof.index
     // A leaf has the membership after its whole Raft entry, which may have activated the next step too.
     if (content.facts.nodes === nodesDigest(nodes.values())) {
-      handovers.push({ before, after: [...nodes.values()], proof: step.proof })
+      handovers.push({ before, after: [...nodes.values()], leaf: step.leaf, proof: step.proof })
       before = [...nodes.values()]
     } else if (members[at + 1]?.leaf['ri'] !== step.leaf['ri']) {
       return stopped('undecided', 'an earlier change of the nodes is not in the receipt')

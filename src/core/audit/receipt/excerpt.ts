@@ -7,10 +7,13 @@ import { MapExtract, recordHashHex } from '../state-map-proof.js'
 import { fromHex } from '../../signing/base64.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
 import { envelopeToJson, type Envelope } from '../../signing/envelope.js'
-import type { Json } from '../../signing/json.js'
+import { asJson, type Json } from '../../signing/json.js'
+import { renderProofFile } from '../checkpoint/check-proof.js'
+import { checkCluster, type Trust } from './check-cluster.js'
+import { trustedNow } from './check-receipt.js'
 import { signedLeafJson, type Receipt } from './receipt.js'
 import { stateJson } from './render.js'
-import type { ReceiptExcerpt } from '../frozen/fields.js'
+import type { ExcerptHandover, ReceiptExcerpt } from '../frozen/fields.js'
 
 /** `keep` selects the approvals to include. */
 export function excerptOf(
@@ -33,11 +36,34 @@ export function excerptOf(
   }
 }
 
+/** Returns the changes of the nodes that a valid receipt proves after the log index `since`. */
+export function handoversIn(
+  receipt: Receipt,
+  { clusterId, since }: { readonly clusterId: string; readonly since: number },
+): readonly ExcerptHandover[] {
+  // The other cluster verifies them from the nodes that it knows, so a restore needs no name here.
+  const trust: Trust = { kind: 'genesis', clusterId, accepts: () => true }
+  const { cluster } = checkCluster(receipt, trust)
+  const handovers = cluster === null ? [] : trustedNow(receipt, trust, cluster).handovers
+  return handovers
+    .filter(
+      ({ leaf }, at) => leaf['ri'] !== handovers[at + 1]?.leaf['ri'] && Number(leaf['ri']) > since,
+    )
+    .map(({ leaf, proof, after }) => ({ leaf, proof, nodes: after }))
+}
+
 export function renderExcerpt(excerpt: ReceiptExcerpt): Json {
-  const { approvals, state } = excerpt
+  const { approvals, state, handovers } = excerpt
   return {
     ...signedLeafJson(excerpt),
     approvals: approvals.map(envelopeToJson),
     state: stateJson(state),
+    ...(handovers && {
+      handovers: handovers.map(({ leaf, proof, nodes }) => ({
+        leaf,
+        proof: renderProofFile(proof),
+        nodes: asJson(nodes),
+      })),
+    }),
   }
 }

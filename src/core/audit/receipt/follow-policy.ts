@@ -5,16 +5,16 @@
 import { isSameBytes } from '../../../base/bytes.js'
 import type { GenesisNode } from '../../approval/documents/types.js'
 import type { VerifierKey } from '../../signing/note.js'
-import { checkCheckpoint, type ProofFile } from '../checkpoint/check-proof.js'
+import { checkCheckpoint } from '../checkpoint/check-proof.js'
 import type { TrustPolicy } from '../checkpoint/trust-policy.js'
 import { policyOfNodes } from '../frozen/nodes-policy.js'
 import { isNode } from './check-cluster.js'
+import type { ProvenActivation } from './receipt.js'
 
 /** A proven change of the nodes. A majority of the voters in `before` has cosigned the checkpoint of `proof`. */
-export interface Handover {
+export interface Handover extends Pick<ProvenActivation, 'leaf' | 'proof'> {
   readonly before: readonly GenesisNode[]
   readonly after: readonly GenesisNode[]
-  readonly proof: Pick<ProofFile, 'note' | 'checkpoint'>
 }
 
 /**

@@ -2,7 +2,7 @@
 export { dense, type IncludedLeaf, type ProvenActivation, type Receipt } from './receipt.js'
 export { encodeReceipt, renderPromise, renderReceipt, renderRestoredState } from './render.js'
 export { packReceipts, type NamedReceipt } from './pack-receipts.js'
-export { excerptOf, renderExcerpt } from './excerpt.js'
+export { excerptOf, handoversIn, renderExcerpt } from './excerpt.js'
 export { decodeReceiptFile, looksLikeReceipt, type ReceiptFile } from './decode-receipt.js'
 export {
   decodeNodesProof,

@@ -7,6 +7,8 @@ export const receiptBytesMax = 32 * 1024 * 1024
 export const receiptDepthMax = 48
 /** Approvals in a proof for another cluster. Every node there verifies each one. Exceeded: `ORIGIN_INVALID`. */
 export const excerptApprovalsMax = 16
+/** Changes of another cluster's nodes since its document was written. Exceeded: `ORIGIN_INVALID`. */
+export const excerptHandoversMax = 64
 
 // Users do not meet the rest.
 /** Together these bound the work that one set of receipts can cause a reader. */

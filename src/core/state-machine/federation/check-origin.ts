@@ -21,7 +21,6 @@ import type { Hex32, Id, Ms, Op, Origin, ProposeBody, Revision } from '../../app
 import { checkProof, type SeenCosignature } from '../../audit/checkpoint/check-proof.js'
 import { isIncluded } from '../../audit/merkle/verify.js'
 import { MapExtract, recordHashHex } from '../../audit/state-map-proof.js'
-import { policyOfNodes } from '../../audit/frozen/nodes-policy.js'
 import {
   decodeActivationLeaf,
   hashOfLeaf,
@@ -38,6 +37,7 @@ import { compareCodeUnits, type Json, type JsonObject } from '../../signing/json
 import { decodePersonKey } from '../../signing/person-key.js'
 import type { PublicKey } from '../../signing/verify.js'
 import { refuse, type Refused } from '../refused.js'
+import { followNodes } from './follow-nodes.js'
 
 export interface OriginClaim {
   readonly cluster: FederatedCluster
@@ -77,8 +77,9 @@ export function checkOrigin(claim: OriginClaim): OriginVerdict {
   if (facts.origin !== log || proof.proof.checkpoint.origin !== log) {
     return invalid(originText.otherLog({ log: facts.origin, expected: log }))
   }
-  const voters = cluster.nodes.map((node) => ({ ...node, role: 'voter' as const }))
-  const certified = checkProof(proof.proof, policyOfNodes(log, voters), hashOfLeaf(proof.leaf))
+  const voters = followNodes(cluster, log, proof.handovers ?? [])
+  if (typeof voters === 'string') return invalid(voters)
+  const certified = checkProof(proof.proof, voters, hashOfLeaf(proof.leaf))
   if (certified.verdict !== 'valid') {
     const fault = certified.findings.find(({ verdict }) => verdict === certified.verdict)
     return invalid(fault?.found ?? 'its nodes have not certified it')
@@ -94,7 +95,7 @@ export function checkOrigin(claim: OriginClaim): OriginVerdict {
   const record = verifyCurrentRecord(proof, facts)
   if (record === null) return invalid(originText.stateNotShown)
 
-  const certifiedAt = majorityTime(certified.cosignatures, voters.length)
+  const certifiedAt = majorityTime(certified.cosignatures, voters.witnesses.size)
   if (now - certifiedAt > proofAgeMaxMs) {
     return refused('ORIGIN_STALE', 'the proof is too old', { certifiedAt })
   }

@@ -46,7 +46,11 @@ export function checkForeignProof(
   const before = state.changes.get(body.changeId)
   // The person who adds the secrets has only the courier's proof, which was fresh when the change was opened.
   const now = before && isSameImport(state, before, body) ? before.openedAt : state.logTime
-  const proof = decodeExcerpt(parts.get(origin.proofDigest) ?? null, signatureFormsAt(level))
+  const proof = decodeExcerpt(
+    parts.get(origin.proofDigest) ?? null,
+    signatureFormsAt(level),
+    hasFeature(level, 'followedNodes'),
+  )
   if (proof.kind === 'refused') return invalid(proof.why)
   const versions = predates(level, 'unbrokenFederation') ? [] : readVersions(state, origin.from)
   const verdict = checkOrigin({ cluster, versions, origin, now, level, proof: proof.value })

@@ -27,9 +27,9 @@ function renewed([a, b, c]: readonly [string, string, string]): ReceiptHarness {
   const harness = new ReceiptHarness()
   harness.tick(minute)
   harness.witnessBy(witness.name, witness.signer)
-  harness.replaceNode('node-1', a, ['node-2', 'node-3', a])
-  harness.replaceNode('node-2', b, ['node-3', a, b])
-  harness.replaceNode('node-3', c, [a, b, c])
+  harness.replaceByChanges('node-1', a, ['node-2', 'node-3', a])
+  harness.replaceByChanges('node-2', b, ['node-3', a, b])
+  harness.replaceByChanges('node-3', c, [a, b, c])
   harness.majority = [c, b]
   return harness
 }
@@ -119,7 +119,7 @@ await t.test('a proof of the nodes does the same for checkpoints', async (t) => 
   t.equal(laterNodesProof(bytes, proof, log), null, 'nothing new')
   t.equal(laterNodesProof(bytes, null, { policy, origin: `${origin}/epoch/1` }), null)
   t.equal(laterNodesProof(utf8('<html>'), null, log), null)
-  other.replaceNode('node-7', 'node-10', ['node-8', 'node-9', 'node-10'])
+  other.replaceByChanges('node-7', 'node-10', ['node-8', 'node-9', 'node-10'])
   const longer = await other.nodesProof()
   t.not(laterNodesProof(longer, null, log), null)
   t.equal(laterNodesProof(longer, proof, log), null, 'a longer line of other successors')

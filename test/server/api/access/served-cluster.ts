@@ -178,7 +178,12 @@ export async function serveClusterWith(
     })
     const leaves = decodeBundle(new Uint8Array(await bundle.arrayBuffer()), Math.min(size, 256))
     const parts = leaves.kind === 'ok' ? leaves.value.flatMap(partsInLeaf) : []
-    const logPaths = [bundlePath, 'snapshot/latest', ...parts.map((digest) => `parts/${digest}`)]
+    const logPaths = [
+      bundlePath,
+      'snapshot/latest',
+      'nodes',
+      ...parts.map((digest) => `parts/${digest}`),
+    ]
     return { bundlePath, bundle, logPaths }
   }
 

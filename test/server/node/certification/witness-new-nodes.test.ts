@@ -16,9 +16,9 @@ const harness = new ReceiptHarness()
 harness.tick(minute)
 const founded = factsOf(harness.machine)
 const founders = { audit: () => founded }
-harness.replaceNode('node-1', 'node-4', ['node-2', 'node-3', 'node-4'])
-harness.replaceNode('node-2', 'node-5', ['node-3', 'node-4', 'node-5'])
-harness.replaceNode('node-3', 'node-6', ['node-4', 'node-5', 'node-6'])
+harness.replaceByChanges('node-1', 'node-4', ['node-2', 'node-3', 'node-4'])
+harness.replaceByChanges('node-2', 'node-5', ['node-3', 'node-4', 'node-5'])
+harness.replaceByChanges('node-3', 'node-6', ['node-4', 'node-5', 'node-6'])
 const { certified, size } = factsOf(harness.machine)
 const node: WitnessedNode = {
   certified: () => certified,
