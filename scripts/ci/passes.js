@@ -106,7 +106,7 @@ export const passes = {
     nemesis('mixed-version', stableLeader),
     { name: 'chaos delivery', npm: 'run chaos:delivery -- --seed 1 --rounds 1 --nodes 1', cores: 1 },
     { name: 'formal model', npm: 'run formal -- --traces 200 --steps 40', cores: 1 },
-    ...['membership', 'kill-all', 'pause', 'rolling-restart', 'one-way', 'bridge', 'slow-link', 'byte-flip', 'disk-full',
+    ...['membership', 'autopilot', 'kill-all', 'pause', 'rolling-restart', 'one-way', 'bridge', 'slow-link', 'byte-flip', 'disk-full',
       'log-disk-full', 'clock-jump', 'expired-certificate'].map((name) => nemesis(name)),
     { name: 'new approval histories', npm: 'run model -- --from commit --histories 3000', ...background },
     simulation('core', 570, 90),

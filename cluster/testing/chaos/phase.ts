@@ -9,6 +9,7 @@ import { DirectClients } from './direct-clients.js'
 import { firstWriteCheck } from './first-write.js'
 import { Keys } from './keys.js'
 import type { Nemesis, Settings } from './nemesis.js'
+import { newReaderChecks } from './new-readers.js'
 import { codeOf } from './outcome.js'
 import { People } from '../harness/people.js'
 import { Recorder } from './recorder.js'
@@ -46,9 +47,11 @@ const quietMs = 500
 const firstActivationMsMax = 120_000
 const watchersCount = 2
 
+const prefixOf = ({ name }: Nemesis): string => `/prod/chaos/${name}/`
+
 export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
   const { chaos, nemesis } = options
-  const prefix = `/prod/chaos/${nemesis.name}/`
+  const prefix = prefixOf(nemesis)
   const keys = new Keys(prefix)
   const recorder = new Recorder(chaos.journal)
   const people = await People.read(chaos.directory, chaos.cluster.file.clusterId)
@@ -101,7 +104,11 @@ async function underLoad(
     fail: recorder.count('fail'),
     info: recorder.count('info'),
   }
-  const checks = [...checked.checks, firstWrite]
+  const checks = [
+    ...checked.checks,
+    firstWrite,
+    ...(await newReaderChecks(chaos, prefixOf(nemesis))),
+  ]
   return { ...checked, checks, nemesis: nemesis.name, strikes, kills: chaos.kills, counts }
 }
 

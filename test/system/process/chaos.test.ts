@@ -58,6 +58,9 @@ await t.test('nodes are killed, and each check says what it saw', onlyThorough, 
       'log is bounded',
       'memory is bounded',
       'writes go on',
+      'a new replica starts',
+      'a new edge follows',
+      'a backup verifies',
     ],
   )
   t.match(ran.stderr, /chaos: 1 of 1 nemeses passed; .* none failed\n$/, 'the last line sums up')

@@ -1,5 +1,6 @@
 /** All nemeses, in the order in which they run by default. */
 import type { Nemesis } from '../nemesis.js'
+import { autopilot } from './autopilot.js'
 import { expiredCertificate } from './certificates.js'
 import { clockJump, clockReturn } from './clocks.js'
 import { copiedFolder, imageBack } from './copies.js'
@@ -29,6 +30,7 @@ const all: readonly Nemesis[] = [
   diskFull,
   byteFlip,
   membership,
+  autopilot,
   mixedVersion,
   clockReturn,
   imageBack,
