@@ -39,7 +39,8 @@ for (const [what, squat] of Object.entries(squats)) {
     const [there, here] = [await grpcHarness(t), await grpcHarness(t)]
     there.cluster.harness.carry({ by: 'alice', set: { '/prod/pool': 4 } }, ['bob', 'carol'])
     const { harness } = here.cluster
-    const route = { clusterId: harness.clusterId, here: here.client, there: there.client } as Route
+    const ids = { clusterId: harness.clusterId, sourceId: there.cluster.harness.clusterId }
+    const route: Route = { name: 'eu', ...ids, here: here.client, there: there.client }
     const cluster = documentOf(there.cluster.harness)
     const followed: Followed = { cluster, versions: [cluster], modRevision: 1 }
     const firstId = (await survey(route, followed))[0]?.here.nextId ?? ''
