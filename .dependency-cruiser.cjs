@@ -90,6 +90,8 @@ const innerDoors = [
   '^src/client/api/client\\.ts$',
   // `exec` and the ports that serve flags need more of the library than the package exports through the index.
   '^src/client/library/(config|open-config)\\.ts$',
+  // So does a restore, which compares the caches of replicas with its backup.
+  '^src/client/library/cache-file\\.ts$',
   // Every command that signs loads this file on demand. Through the index it would load the whole folder.
   '^src/client/changes/drill\\.ts$',
   // The same holds for `get`, which scripts call often.

@@ -71,7 +71,7 @@ export function define(command: Command, open: OpenSession): void {
         'A node that made its own keys gets only `data` from there, and runs `countersign key ack --node` with its enrolment first.',
         old === 'lives'
           ? 'This drill counts only with this cluster.json. Do not hand that file to production.'
-          : 'Hand out the new cluster.json: it names this restore. Verifiers that have only genesis.json need --restore with the name above.',
+          : 'Propose lost values again before replicas get the new cluster.json. Then hand it out: it names this restore. Verifiers that have only genesis.json need --restore with the name above.',
         'Then follow docs/operating/backup.md: update the witnesses, take a new backup and look for lost changes.',
       )
     })

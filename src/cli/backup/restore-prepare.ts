@@ -19,7 +19,9 @@ import {
   type NodeAt,
 } from '../../tasks/provisioning/index.js'
 import {
+  findLostValues,
   livingNodes,
+  lostValueLines,
   oldClusterAnswers,
   noteSource,
   restoreFileOf,
@@ -36,6 +38,7 @@ import { readClusterDirectory } from '../../client/api/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { exists } from '../../base/durable-files.js'
+import { readCaches } from './read-caches.js'
 import { addSourceOptions, loadSource } from './source-options.js'
 import { momentText } from '../../domain/formats/index.js'
 import { aheadText, clocksDifferMs } from '../nodes/read-clocks.js'
@@ -44,6 +47,7 @@ import { gather, alsoNameOption, listenOption, notSecretTextOption } from '../sh
 interface Options extends SourceOptions {
   readonly node?: readonly string[]
   readonly reason?: string
+  readonly cache?: readonly string[]
   readonly oldClusterIsGone?: true
   readonly drill?: true
   readonly listen?: string
@@ -60,6 +64,11 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option('--reason <text>', 'why you restore; recorded permanently in the audit log')
     .option(...notSecretTextOption)
+    .option(
+      '--cache <path>',
+      "name the lost values in this copy of a replica's cache folder or memory file; repeatable",
+      gather,
+    )
     .option(
       '--old-cluster-is-gone',
       'continue even if old nodes answer; they shut down when they learn of the restore',
@@ -91,6 +100,8 @@ export function define(command: Command, open: OpenSession): void {
           'Use --drill or --old-cluster-is-gone for that.',
         )
       const places = await planNodes(node, session.resolve)
+      const replicas =
+        options.cache && (await Promise.all(options.cache.map(session.resolve).map(readCaches)))
       // The cluster folder may be lost too. Recreate it from the backup.
       if (backup !== undefined && !(await exists(path.join(directory, 'cluster.json')))) {
         await writeClusterFiles(directory, await readClusterDirectory(session.resolve(backup)))
@@ -160,13 +171,17 @@ export function define(command: Command, open: OpenSession): void {
       }
       const { reads } = restoreMachine(ended.genesis, ended.clusterId, ended.records)
       const standing = standingAtRestore(reads, body.logTime)
+      const lost = replicas && findLostValues(reads, body.revision, replicas.flat())
       const signed = unsigned(body)
       const file = restoreFileOf(session)
       await writeRestoreFile(file, signed)
       await noteSource(session, options)
       const need = ended.genesis.floor.sys
-      output.result({ file, from: ended.from, needed: need, ...restoreJson(body, signed) }, () => [
+      const undone = { rollouts: standing.rollouts, lostValues: lost ?? null }
+      const json = { file, from: ended.from, needed: need, ...restoreJson(body, signed), ...undone }
+      output.result(json, () => [
         ...restoreLines(body, signed, { nowMs: at, standing }),
+        ...lostValueLines(lost),
         `  document      ${file}`,
       ])
       output.note(

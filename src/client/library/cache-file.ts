@@ -92,12 +92,10 @@ export class CacheFile {
       if (systemCodeOf(thrown) === 'ENOENT') return ''
       throw this.#failed('read', thrown)
     })
-    const end = text.indexOf('\n')
-    const content = text.slice(end + 1)
-    if (end < 0 || hashOf(content) !== text.slice(0, end)) return null
-    const { format, of, service, signed, ...values } = (tryParseJson(content) ?? {}) as Stored
-    if (format !== 1 || (of !== this.#of && service !== this.#service)) return null
-    restoreSignedNotes(valuesIn(values), signed)
+    const stored = recordInCache(text)
+    if (stored === undefined) return null
+    const { of, service, ...values } = stored
+    if (of !== this.#of && service !== this.#service) return null
     return { ...values, needsListing: of !== this.#of }
   }
 
@@ -157,6 +155,19 @@ export class CacheFile {
     const message = `${this.#file} cannot be ${done}: ${messageOf(thrown)}`
     return new CountersignError('CACHE_FAILED', message, { cause: thrown })
   }
+}
+
+export const isCacheFileName = (name: string): boolean => /^config-[0-9a-f]{12}\.json$/.test(name)
+
+/** Returns undefined if the text is damaged, or is no cache. */
+export function recordInCache(text: string): Omit<Stored, 'format' | 'signed'> | undefined {
+  const end = text.indexOf('\n')
+  const content = text.slice(end + 1)
+  if (end < 0 || hashOf(content) !== text.slice(0, end)) return undefined
+  const { format, signed, ...record } = (tryParseJson(content) ?? {}) as Stored
+  if (format !== 1) return undefined
+  restoreSignedNotes(valuesIn(record), signed)
+  return record
 }
 
 const hashOf = (text: string): string => sha256Hex(Buffer.from(text))

@@ -1,6 +1,7 @@
 /** Runs the decision, and fetches the answers to its questions. One inquiry serves one snapshot, and remembers them. */
 import { decide } from './decision/decide.js'
 import { isVague, type Fault } from './decision/faults.js'
+import { findMissedRestore } from './decision/missed.js'
 import type { Delivered, Questions } from './decision/questions.js'
 import { recordRejection } from './decision/refusals.js'
 import type { Apply, Decision, Selection, Situation } from './decision/types.js'
@@ -140,10 +141,24 @@ export class Inquiry {
     if (first >= 0) return seen.slice(first)
     const known = seen.length > 0 ? seen : 'unknown'
     if (this.#past === undefined || this.#lookUpMs > lookUpMsMax) return known
-    const [newest, beganMs] = [this.snapshot?.values.get(path), this.#clock.now()]
-    const found = await this.#lookUp((past) => past.between(path, own, newest)).catch(() => known)
+    const beganMs = this.#clock.now()
+    const found = await this.#lookUp((past) => this.#trace(past, path, own)).catch(() => known)
     this.#lookUpMs += this.#clock.now() - beganMs
     return found === 'unknown' ? known : found
+  }
+
+  async #trace(
+    past: PastWrites,
+    path: string,
+    own: Selection,
+  ): Promise<readonly Delivered[] | 'unknown'> {
+    const { values = new Values() } = this.snapshot ?? {}
+    const newest = values.get(path)
+    const restoredAt = findMissedRestore(own, values)
+    // A value that a restore has lost is gone without a write.
+    if (newest === undefined && restoredAt > 0 && (await past.isUnwrittenSince(path, restoredAt)))
+      return [{ value: null, kind: 'change', deliveredAt: restoredAt }]
+    return past.between(path, own, newest)
   }
 
   async #lookUp<T>(read: (past: PastWrites) => Promise<T>): Promise<T> {

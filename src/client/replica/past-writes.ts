@@ -63,6 +63,12 @@ export class PastWrites {
     return writes
   }
 
+  /** True if no change has written the path at this revision or later. */
+  async isUnwrittenSince(path: string, revision: number): Promise<boolean> {
+    const [latest] = await this.#history(path, 0, missedWritesMax)
+    return (latest?.revision ?? 0) < revision
+  }
+
   async originOf(path: string, value: VersionedValue | undefined): Promise<Found> {
     if (value === undefined) this.#missed.add(path)
     const write = await this.#writeOf(path, value)

@@ -20,6 +20,7 @@ import {
   recordOf,
   storedOf,
   valuesIn as valuesInRecord,
+  type StoredRecord,
   type UnitRecord,
   type Values,
 } from '../../client/replica/index.js'
@@ -336,6 +337,12 @@ async function setAside(file: string, why: string): Promise<string> {
     () => `${why} (moved to ${kept})`,
     () => why,
   )
+}
+
+/** Returns undefined if the text is no memory, or has no values yet. */
+export function recordInMemory(text: string): StoredRecord | undefined {
+  const stored = storedIn(text)
+  return stored === null ? undefined : recordIn(stored, 0)
 }
 
 /** Returns null if the text is not in the format that {@link Memory} writes. */

@@ -233,6 +233,8 @@ function fixesOf(
  * fix, or the harmed unit may be broken, so one more unit tries.
  */
 function isSuperseded({ reach, harmed, undecided }: Lacked, lacks: readonly Lacked[]): boolean {
+  // Any change may seem to overwrite a restore, and each lost one that is proposed again would cost a unit.
+  if (reach.change.isRestore === true) return false
   return lacks.some(({ reach: later }) => {
     const isTrying = ({ state, unit }: Standing): boolean =>
       state !== 'silent' && state !== 'left' && unit.revision < (later.deliveredAt(unit) ?? 0)

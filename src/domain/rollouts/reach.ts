@@ -30,6 +30,8 @@ export interface DeliveredChange {
   readonly isEnd?: boolean | undefined
   /** True if the nodes rolled it back because of the reports of units. */
   readonly isByReports?: boolean | undefined
+  /** True if it stands for a restore of the cluster. No node knows what that has changed, so `paths` has all that is read. */
+  readonly isRestore?: boolean | undefined
 }
 
 interface Remembered {

@@ -26,6 +26,8 @@ import { badInput, unlessRefused } from '../../base/failures.js'
 import { jsonText } from '../provisioning/index.js'
 import { replaceFile } from '../../base/replace-file.js'
 import { lengthText, timeText } from '../../base/time-text.js'
+import { shortId } from '../../base/short-id.js'
+import { firstFew } from '../../base/wording.js'
 import type { StandingAtRestore } from './standing-at-restore.js'
 
 interface RestoreFile extends RestoreDocument {
@@ -90,7 +92,12 @@ export function restoreLines(
           '  UNSETTLED     unfinished rollouts and unratified emergencies stop edges; settle them at once',
         ]
       : [
-          '  rolled back   all rollouts that had not reached everybody',
+          ...listed(
+            '  ROLLED BACK   all rollouts that had not reached everybody, even if they have finished since',
+            standing?.rollouts.map(
+              ({ changeId, paths }) => `${shortId(changeId)} ${firstFew(paths, namedPathsMax)}`,
+            ),
+          ),
           '  kept          unratified emergencies; at their deadline they raise an alarm, and stay',
         ]),
     ...(predates(featureLevel, 'standingApprovals') ? [] : standingLines(standing)),
@@ -107,11 +114,15 @@ export function restoreLines(
   ]
 }
 
+const namedPathsMax = 5
+
+/** `names` is undefined if the state was not read. The head then stands alone. */
+function listed(head: string, names: readonly string[] | undefined): readonly string[] {
+  if (names?.length === 0) return []
+  return [head, ...(names ?? []).map((name) => ' '.repeat(18) + escapeLine(name))]
+}
+
 function standingLines(standing: StandingAtRestore | undefined): readonly string[] {
-  const listed = (head: string, names: readonly string[] | undefined): readonly string[] =>
-    names?.length === 0
-      ? []
-      : [head, ...(names ?? []).map((name) => ' '.repeat(18) + escapeLine(name))]
   return [
     ...listed(
       '  SUSPENDED     all standing approvals, kill switches too, until they are renewed and approved',

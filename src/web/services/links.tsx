@@ -14,7 +14,9 @@ export const serviceLink = (name: string, query?: QueryValues): string =>
 
 /** Reports whether the view of services explains this reason of the cluster's verdict. */
 export const isAboutUnits = (reason: { readonly kind: string } | undefined): boolean =>
-  ['reader-refusing', 'reader-behind', 'reader-stopped'].includes(reason?.kind ?? '')
+  ['reader-refusing', 'reader-behind', 'reader-stopped', 'reader-unrestored'].includes(
+    reason?.kind ?? '',
+  )
 
 /** Names and folders rarely change, so all links share one answer for this long. */
 const keptMs = 60_000

@@ -217,9 +217,9 @@ export function testUnit(
     receiveRollback(revision: number, path: string, value?: string) {
       receive(revision, path, value, { isRollback: true })
     },
-    receiveListing(revision: number, path: string, value: string) {
+    receiveListing(revision: number, path: string, value: string, modRevision = revision) {
       const content = { kind: 'value', value } as const
-      mirror.replace({ revision, entries: [{ path, modRevision: revision, content }] })
+      mirror.replace({ revision, entries: [{ path, modRevision, content }] })
     },
     async loseCluster() {
       world.isDown = true

@@ -12,7 +12,7 @@ import { FleetScene } from '../../support/fleet-scene.js'
 import { nodeCode } from '../../../src/domain/wording/review/index.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { planned } from '../../support/state-machine/restores.js'
-import { day, nodeOf } from '../../support/state-machine/harness.js'
+import { day, minute, nodeOf } from '../../support/state-machine/harness.js'
 import '../../support/property-seed.js'
 
 await t.test('no text of the document leaves its line', (t) => {
@@ -78,6 +78,24 @@ await t.test('signers see the standing approvals and temporary values that it af
   scene.allow({ choices: [[{ path: scene.at('flag'), values: [false, true] }]] })
   scene.use({ flag: false }, { lasts: '1h' })
   t.match(shown(), /SUSPENDED .*\n {18}\S+\n +PERMANENT .*\n {18}\/prod\/flag\n/)
+  t.end()
+})
+
+await t.test('signers see the rollouts that it rolls back', (t) => {
+  const rollback = { plan: 'inverse', by: [{ count: 1, group: 'operators' }] } as const
+  const harness = new ReceiptHarness({ prod: { bake: { for: '5m' }, rollback } }, 11)
+  harness.tick(minute)
+  harness.activated({ '/prod/finished': 1 })
+  const stages = [10, 100].map((share) => ({ share, bake: '5m' }))
+  const id = harness.activated({ '/prod/db': 'new' }, { stages })
+  const body = planned(harness)
+  const standing = standingAtRestore(harness.machine.reads, harness.now)
+  t.match(
+    restoreLines(body, unsigned(body), { nowMs: body.at, standing }).join('\n'),
+    new RegExp(`ROLLED BACK .*\\n {18}${id.slice(0, 8)} /prod/db\\n  kept`),
+  )
+  harness.restore()
+  t.equal(harness.machine.reads.change(id)?.state, 'ROLLED_BACK')
   t.end()
 })
 

@@ -15,8 +15,9 @@
  * The decision looks at states and never at events, so it gives the same answer after a watch, a listing and a restart.
  * It does no I/O: read `yield*` as `await` (questions.ts).
  */
+import { firstFew } from '../../../base/wording.js'
 import { chooseTarget, findValidValues } from './choose.js'
-import { applyWrites, findMissed, type Missed } from './missed.js'
+import { applyWrites, findMissed, findMissedRestore, type Missed } from './missed.js'
 import { decideOffline, revertCutOff } from './offline.js'
 import { findOverwrittenEnds } from './overwritten-ends.js'
 import { chooseAction } from './pace.js'
@@ -25,6 +26,8 @@ import { findLastGood } from './record.js'
 import type { Apply, Choice, Decision, Selection, Situation } from './types.js'
 import type { Values } from './values.js'
 
+const namedPathsMax = 50
+
 export function* decide(situation: Situation): Asking<Decision> {
   const { snapshot, record, dateMs } = situation
   const reverting = situation.isCutOff ? yield* revertCutOff(situation) : undefined
@@ -32,7 +35,10 @@ export function* decide(situation: Situation): Asking<Decision> {
   if (snapshot === undefined) return yield* decideOffline(situation)
 
   const missed = yield* findMissed(record.running, snapshot, dateMs)
-  const choice = yield* chooseTarget(situation, snapshot, missed)
+  const choice = {
+    ...(yield* chooseTarget(situation, snapshot, missed)),
+    warning: warnOfRestore(findMissedRestore(record.running, snapshot), missed),
+  }
   const { over, fallback } = yield* pruneFallbacks(situation, snapshot, missed, choice)
   const { target } = choice
   if (target === undefined) return { ...choice, over, action: { kind: 'stay' } }
@@ -42,6 +48,14 @@ export function* decide(situation: Situation): Asking<Decision> {
   const ended = yield* findOverwrittenEnds(situation, snapshot, missed)
   const action = yield* chooseAction(situation, apply, missed, ended.edits)
   return { ...choice, standInEndsAt: ended.nextAt ?? choice.standInEndsAt, over, action }
+}
+
+/** Only the unit knows what the restored cluster lacks. */
+function warnOfRestore(restoredAt: number, { deliveries }: Missed): string | undefined {
+  const restored = deliveries.find(({ revision }) => revision === restoredAt)
+  if (restored === undefined) return undefined
+  const paths = restored.writes.map(({ path }) => path)
+  return `The cluster was restored, and differs from this replica at ${firstFew(paths, namedPathsMax)}. If a change was lost, propose it again.`
 }
 
 /**

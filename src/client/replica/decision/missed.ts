@@ -1,4 +1,5 @@
 /** What lies between the values of a unit and the snapshot: which of its own are over, and which deliveries it lacks. */
+import { epochStartIndex } from '../../../core/approval/index.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import { maxOf, minOf } from '../../../base/lists.js'
 import { ask, hasEnded, type Asking, type Delivered } from './questions.js'
@@ -33,6 +34,12 @@ export function findFirstEnd(writes: readonly Pick<Delivered, 'endsAt'>[]): numb
   return times.length === 0 ? undefined : minOf(times)
 }
 
+/** Returns the revision at which the cluster was restored, or 0 unless the unit's values are from before that. */
+export function findMissedRestore(own: Selection | undefined, snapshot: Values): number {
+  const restoredAt = epochStartIndex(snapshot.revision)
+  return own !== undefined && own.upTo < restoredAt ? restoredAt : 0
+}
+
 /** Traces each path at which the snapshot differs from the unit's own values. */
 export function* findMissed(
   own: Selection | undefined,
@@ -43,6 +50,8 @@ export function* findMissed(
   const writes: Write[] = []
   const ends: End[] = []
   let isDivisible = true
+  // A restored value keeps its old revision, but is as new to the unit as the restore.
+  const restoredAt = findMissedRestore(own, snapshot)
   for (const [path, value] of own.values.editsTo(snapshot)) {
     const since = yield* ask('writesSince', path, own)
     if (since === 'unknown') {
@@ -52,7 +61,7 @@ export function* findMissed(
         path,
         value,
         kind: 'change',
-        deliveredAt: value?.revision ?? snapshot.revision,
+        deliveredAt: Math.max(restoredAt, value?.revision ?? snapshot.revision),
       })
       continue
     }
@@ -62,7 +71,7 @@ export function* findMissed(
       if (hasEnded(write, dateMs) && !isSame(write.value, value)) continue
       if (write.endsAt !== undefined && write.value !== null)
         ends.push({ path, revision: write.value.revision, atMs: write.endsAt, earlier })
-      writes.push({ ...write, path })
+      writes.push({ ...write, path, deliveredAt: Math.max(restoredAt, write.deliveredAt) })
       earlier = write.value
     }
   }

@@ -143,7 +143,7 @@ export interface Choice {
   readonly obstacle?: Obstacle | undefined
   /** When the first temporary value ends that stands in for one that is held back or stopped. */
   readonly standInEndsAt?: number | undefined
-  /** Says that the target is over, and that there is nothing better. */
+  /** Says that the target is over and that there is nothing better, or that a restore has brought it. */
   readonly warning?: string | undefined
 }
 

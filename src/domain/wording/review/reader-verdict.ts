@@ -113,6 +113,11 @@ function explain({
         `stays at index ${revision}, because newer values have harmed another replica`,
         '`countersign changes` lists the latest changes, and `countersign show CHANGE` says what to do. See docs/reference/rollout-rules.md#rolling-restarts',
       ]
+    case 'unrestored':
+      return [
+        'keeps its values from before the restore, because the restored ones have harmed another replica',
+        'Do not restart it. Its log names the paths that differ. Propose the lost values again, as an emergency if need be. See docs/operating/backup.md#if-the-restored-values-do-harm',
+      ]
     case 'skipping':
       return [`cannot verify the change of index ${revision}, and has skipped it`, restrictedCure]
     case 'restricted':

@@ -1,5 +1,5 @@
 /** Finds the services whose units refuse a change, wait behind stopped turns, or stay behind without saying why. */
-import { deploymentsPrefix } from '../../../core/approval/index.js'
+import { deploymentsPrefix, epochStartIndex } from '../../../core/approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
 import { takesAtRestart, type KnownUnit } from '../../../domain/rollouts/index.js'
@@ -22,6 +22,10 @@ const isThere = ({ presence, problem, isReplaced }: KnownUnit): boolean =>
 /** A program may be meant to restart late, and a release may take many minutes to roll out. */
 const mayTakeLong = (unit: KnownUnit): boolean =>
   takesAtRestart(unit) || unit.reads.every((path) => path.startsWith(deploymentsPrefix))
+
+/** No change tells people of a stopped restore, so it has a finding of its own. */
+const kindOfStop = ({ revision, turn }: KnownUnit): string =>
+  revision < epochStartIndex(turn?.revision ?? 0) ? 'unrestored' : 'stopped'
 
 export class StoppedUnits {
   #queues: ReadonlyMap<string, Queue> = new Map();
@@ -65,13 +69,13 @@ export class StoppedUnits {
       const isBehind = nowMs - (this.#queueOf(unit)?.movedAtMs ?? nowMs) >= behindMsMax
       const isStopped = unit.turn?.isStopped === true
       if (!isRefusing && !isBehind && !isStopped) return
-      const kind = isRefusing ? 'refusing' : isStopped ? 'stopped' : 'behind'
+      const kind = isRefusing ? 'refusing' : isStopped ? kindOfStop(unit) : 'behind'
       const key = `${kind} ${person} ${signer} ${reads.join(' ')}`
       const finding = found.get(key) ?? {
         kind,
         person,
         // Somebody's own program may not say when it waits on purpose.
-        isFault: isRefusing || (isBehind && unit.readMode !== undefined),
+        isFault: isRefusing || kind === 'unrestored' || (isBehind && unit.readMode !== undefined),
         units: 0,
         revision: isRefusing ? problem.revision : unit.revision,
         ...(reads.every(isPublic) && { name: unit.unit }),

@@ -1,5 +1,10 @@
 /** Answers the units that ask for their turn. Many ask at once, so they share one list of units and one queue. */
-import { appliedByDefault, type Revision } from '../../../core/approval/index.js'
+import {
+  appliedByDefault,
+  epochStartIndex,
+  restoreId,
+  type Revision,
+} from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { filterInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import { minOf } from '../../../base/lists.js'
@@ -86,12 +91,18 @@ export class TurnQueues {
         `This node has not reached index ${question.revision}. Ask another one.`,
       )
     }
-    const changes = (await this.#changesAt(revision)).filter(({ reach }) =>
-      reach.isReadBy(question),
-    )
+    const restoredAt = epochStartIndex(revision)
+    // Restored nodes know no unit at first. One that took itself for the only one would not announce its turn.
+    if (running > 0 && running < restoredAt && waitedMs < announcedMs)
+      return { state: 'wait', askAgainMs: 500 }
+    const changes = [
+      ...(restoredAt > 0 ? [restoreAsChange(restoredAt, reads)] : []),
+      ...(await this.#changesAt(revision)).filter(({ reach }) => reach.isReadBy(question)),
+    ]
     const isGradual = ({ reach }: Pick<Change, 'reach'>): boolean =>
       reach.mayDeliverAfter(running) &&
-      (reach.change.delivery.stages ?? reach.change.rolledBackAt) !== undefined
+      (reach.change.isRestore === true ||
+        (reach.change.delivery.stages ?? reach.change.rolledBackAt) !== undefined)
     if (question.isInPlace && !changes.some(isGradual)) return { state: 'free', askAgainMs: 0 }
     if (!fleet.isComplete()) return { state: 'wait', askAgainMs: 500 }
     const listed = await this.#list()
@@ -253,6 +264,12 @@ export class TurnQueues {
     const delivery = { changeId: '', moves: [{ index: waiting.turn?.revision ?? 0 }] }
     return [{ reach: new Reach({ delivery, paths: waiting.reads }), applied: appliedByDefault }]
   }
+}
+
+/** Nobody has approved the older values as a change, or can roll them back. So they stop at the first unit that they harm. */
+function restoreAsChange(index: Revision, paths: readonly string[]): Change {
+  const delivery = { changeId: restoreId, moves: [{ index }] }
+  return { reach: new Reach({ delivery, paths, isRestore: true }), applied: 100 }
 }
 
 const idOf = ({ reach }: Change): number => reach.change.delivery.moves[0]?.index ?? 0

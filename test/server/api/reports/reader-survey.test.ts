@@ -110,6 +110,15 @@ await t.test('units behind stopped turns are named at once, in a note', async (t
   t.match(describeReaders(after(behindMsMax)).suspicion, [{ text: 'have harmed another replica' }])
 })
 
+await t.test('units that a restore would harm are a fault, with advice of its own', async (t) => {
+  const { state, after } = setup()
+  const turn = { state: 'waiting', revision: 1_000_000_000, isStopped: true } as const
+  state.units = [unit('a', { isRestartDue: true, turn })]
+  t.match(describeReaders(after(0)).fault, [
+    { kind: 'reader-unrestored', detail: 'Propose the lost values again' },
+  ])
+})
+
 await t.test('a unit that restarts late on purpose fails no check', async (t) => {
   const { state, after } = setup()
   state.units = [

@@ -56,6 +56,7 @@ function ask(
   changes: readonly DeliveredChange[],
   units: readonly KnownUnit[],
   question: Partial<TurnQuestion>,
+  revision = 100,
 ): Promise<Turn> {
   const queues = new TurnQueues({
     fleet: {
@@ -68,7 +69,7 @@ function ask(
       deliveredWith: (revision) => [changeAt(revision)],
       filterFor: (person) => ({ sees: () => person === 'shop' }),
     },
-    present: { get: () => undefined, revision: () => 100 },
+    present: { get: () => undefined, revision: () => revision },
     clock: { wallMs: () => 0 },
     timeSlices: { run: (steps) => Promise.resolve(atOnce(steps)) },
   })
@@ -182,6 +183,38 @@ await t.test('a unit that needs no restart takes a change without stages at once
   t.equal(await answers([change], 'waits waits', { isInPlace: true }), 'free free')
   t.equal(await answers([undone], 'waits waits', { isInPlace: true }), 'go wait')
 })
+
+await t.test(
+  'a restore goes to one unit first, and stops at the first that it harms',
+  async (t) => {
+    const restoredAt = 1_000_000_000
+    const fields = { ...kinds(5, restoredAt) }
+    const after = async (
+      fleet: string,
+      question = {},
+      changes: readonly DeliveredChange[] = [],
+    ): Promise<string> => {
+      const units = fleet.split(' ').map((word, at) => unit(`shop-${at}`, fields[word]))
+      const asked = { revision: restoredAt, waitedMs: 5000, ...question }
+      const turns = units
+        .filter(({ turn }) => turn?.state === 'waiting')
+        .map((one) => ask(changes, units, { ...asked, unit: one.unit }, restoredAt + 50))
+      return (await Promise.all(turns)).map(({ state }) => state).join(' ')
+    }
+    t.equal(await after('waits waits waits'), 'go wait wait')
+    t.equal(await after('waits waits', { isInPlace: true }), 'go wait')
+    t.equal(await after('well waits waits'), 'go wait')
+    t.equal(await after(`${'well '.repeat(20)}harmed waits`), 'stopped')
+    t.equal(await after('waits', { waitedMs: 0 }), 'wait', 'the others may not be known yet')
+    t.equal(await after('waits'), 'free')
+    fields['harmed'] = { ...fields['harmed'], revision: restoredAt + 30 }
+    t.equal(
+      await after('harmed waits', {}, [changeAt(restoredAt + 30)]),
+      'stopped',
+      'a later change costs no further unit',
+    )
+  },
+)
 
 await t.test('a node that knows too little gives no turn', async (t) => {
   t.match(await ask([change], [], {}), { state: 'wait' })

@@ -8,6 +8,7 @@
  *
  * All that follows from the cluster's history, so a new replica chooses as one does that has run all along.
  */
+import { epochStartIndex } from '../../../../core/approval/index.js'
 import { heldChangesMax } from '../../limits.js'
 import { faultOfGap } from '../check.js'
 import { isVague, wasTried, type Fault } from '../faults.js'
@@ -15,7 +16,7 @@ import type { Asking, PastWrite } from '../questions.js'
 import type { HeldChange, Selection } from '../types.js'
 import { isSame, isUnset } from '../values.js'
 import { canKeepRunning, holdsFirstValues, mayHideOwnMistake } from './safeguards.js'
-import { leaveOut } from './stand-ins.js'
+import { findLostValue, leaveOut } from './stand-ins.js'
 import { findDeletionOfMove, findNewestSuspect } from './suspects.js'
 import type { Attempt, Search, Suspect, ValidValues } from './types.js'
 
@@ -102,12 +103,17 @@ function* closeGaps(search: Search, attempt: Attempt): Asking<Attempt> {
 }
 
 /** Gives the values of an attempt the revision that the unit will report with them. */
-function selectAttempt({ newest, record: { running } }: Search, attempt: Attempt): Selection {
+function selectAttempt(search: Search, attempt: Attempt): Selection {
+  const { newest } = search
+  const { running } = search.record
   const { values } = attempt
   const held = attempt.held.map(({ write, fault, isPutOff }): HeldChange => ({
     changeId: write.changeId,
     revision: write.revision,
-    deliveredAt: write.deliveredAt ?? write.revision,
+    deliveredAt:
+      findLostValue(search, write) === undefined
+        ? (write.deliveredAt ?? write.revision)
+        : epochStartIndex(newest.upTo),
     fault,
     isPutOff,
     unproven: attempt.unproven.find((path) => path === write.path),

@@ -1,4 +1,5 @@
 /** Works out what the values are without some changes. The earlier value that a path then has is its stand-in. */
+import { epochStartIndex } from '../../../../core/approval/index.js'
 import { ask, hasEnded, isProven, type Asking, type PastWrite } from '../questions.js'
 import { isReadBy, isSame, type VersionedValue } from '../values.js'
 import { findFirstEnd } from '../missed.js'
@@ -50,6 +51,8 @@ export function* findStandIn(
   held: ReadonlySet<PastWrite>,
   question: 'before' | 'beforeRepeats',
 ): Asking<StandIn | undefined> {
+  const lost = findLostValue(search, write)
+  if (lost !== undefined) return { value: lost }
   const earlier = yield* ask(question, write)
   if (earlier === 'unset') return { value: null }
   if (earlier === 'unknown') return findOwnStandIn(search, write)
@@ -57,6 +60,16 @@ export function* findStandIn(
     return yield* findStandIn(search, earlier, held, 'before')
   }
   return { value: earlier.value, write: earlier }
+}
+
+/** Returns the unit's own value if a restore of the cluster has lost that, and has brought this older write back. */
+export function findLostValue(
+  { record, newest }: Search,
+  { path, revision }: PastWrite,
+): VersionedValue | undefined {
+  const own = record.running?.values.get(path)
+  const restoredAt = epochStartIndex(newest.upTo)
+  return own !== undefined && own.revision > revision && own.revision < restoredAt ? own : undefined
 }
 
 /** After a restore or a restriction, nothing older has a receipt. The unit's own value will do, unless this write has undone it. */
