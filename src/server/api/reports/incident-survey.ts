@@ -20,7 +20,7 @@ import {
 } from '../../../domain/queries/index.js'
 import type { Fleet } from './adoptions.js'
 import type { IncidentNews } from './incident-news.js'
-import { ongoingIncidentsMax, recentChangeMsMax, unwellMsMax } from './limits.js'
+import { ongoingIncidentsMax, recentChangeMsMax, relapseMs, unwellMsMax } from './limits.js'
 import { RequestAlarms } from './request-alarms.js'
 import { countByChange, findUnwell, type ReachingChange, type Unwell } from './unwell-units.js'
 
@@ -28,13 +28,14 @@ import { countByChange, findUnwell, type ReachingChange, type Unwell } from './u
 const calmMs = 10_000
 /** Trouble that returns within this time is the same trouble. */
 const rememberedMs = 5 * 60 * 1000
-/** Units that fail this soon after a recovery had not recovered. */
-const relapseMs = 60_000
 /** A longer gap between two rounds was not watched. */
 const roundMsMax = 5000
 const episodesMax = 200
 
-export type SurveyReads = Pick<ConfigReads, 'get' | 'filterFor' | 'delivered' | 'incidents'>
+export type SurveyReads = Pick<
+  ConfigReads,
+  'get' | 'filterFor' | 'delivered' | 'incident' | 'incidents'
+>
 
 /** The time for which units of one change have been unwell. */
 interface Episode {
@@ -81,7 +82,7 @@ export class IncidentSurvey implements IncidentNews {
   }
 
   current<Incident extends IncidentSummary>(logged: Incident): Incident {
-    const { changeId, state, firstBadAt = Infinity, recoveredAt } = logged
+    const { changeId, state, firstBadAt = Infinity } = logged
     const episode = this.#episodes.get(changeId)
     const recovery = state === 'rolled-back' ? undefined : this.#unlogged.get(changeId)?.recovery
     if (recovery !== undefined) {
@@ -90,8 +91,6 @@ export class IncidentSurvey implements IncidentNews {
     }
     if (episode === undefined || !this.#lasts(episode, logged)) return logged
     const { failing, failingSince, afterRollback } = episode.units
-    const isRelapse = failingSince <= (recoveredAt ?? 0) + relapseMs
-    if (recoveredAt !== undefined && !isRelapse) return logged
     const {
       recoveredAt: _at,
       timeToRecoverMs: _ms,
@@ -211,10 +210,11 @@ export class IncidentSurvey implements IncidentNews {
     }
   }
 
-  #lasts({ seenAt, seenMs }: Episode, incident: IncidentSummary | undefined): boolean {
+  #lasts({ seenAt, seenMs, units }: Episode, incident: IncidentSummary | undefined): boolean {
     const { recoveredAt, awaitsRecovery = false } = incident ?? {}
     // A death is still reported for a moment after the restart.
-    if (recoveredAt !== undefined && seenAt <= recoveredAt + calmMs) return false
+    if (recoveredAt !== undefined && (!units.isRelapse || seenAt <= recoveredAt + calmMs))
+      return false
     return awaitsRecovery || (seenMs >= unwellMsMax && this.#nowMs < seenAt + calmMs)
   }
 

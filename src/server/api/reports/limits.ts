@@ -28,6 +28,8 @@ export const recentChangeMsMax = 60 * 60 * 1000
 export const ongoingIncidentsMax = 20
 
 // Users do not meet the rest.
+/** Units that fail this soon after a recovery had not recovered. */
+export const relapseMs = 60_000
 /** Reports that wait to be passed to one node, or to be verified. */
 export const waitingReportBytesMax = 2 * 1024 * 1024
 /** A reader that has stopped tries again every few seconds. After this time without that, it has recovered or gone. */

@@ -1,6 +1,7 @@
 /** Counts each failing or silent unit under one recent change. That blames nothing: it tells people where to look. */
 import type { Hex16, Ms, Revision } from '../../../core/approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
+import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
 import {
   countingReporters,
@@ -11,7 +12,7 @@ import {
 } from '../../../domain/rollouts/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { DeliveredChange } from '../../../domain/queries/index.js'
-import { recentChangeMsMax } from './limits.js'
+import { recentChangeMsMax, relapseMs } from './limits.js'
 
 export interface ReachingChange extends DeliveredChange {
   readonly reach: Reach
@@ -28,6 +29,8 @@ export interface Unwell {
   failingSince: Ms
   /** The failing units that were healthy until they had the rollback. */
   afterRollback: number
+  /** True if they were counted although the log has the recovery from the rollback. */
+  readonly isRelapse: boolean
 }
 
 /** The activation of a change, or its rollback. */
@@ -47,7 +50,7 @@ export function findUnwell(units: readonly KnownUnit[]): Steps<readonly KnownUni
 export function* countByChange(
   unwell: readonly KnownUnit[],
   changes: readonly ReachingChange[],
-  documents: Pick<ConfigReads, 'get'>,
+  documents: Pick<ConfigReads, 'get' | 'incident'>,
 ): Steps<ReadonlyMap<Hex16, Unwell>> {
   const all = arrivalsOf(changes)
   const found = new Map<Hex16, Unwell>()
@@ -66,9 +69,13 @@ export function* countByChange(
       if (arrival === undefined) continue
       const { changeId, reports = { from: [] } } = arrival.change
       if (!countingReporters(documents, reports)(service)) continue
+      const recoveredAt =
+        arrival.change.rollback && (yield* paced(() => documents.incident(changeId)))?.recoveredAt
       yield* eachInSteps(own, (unit) => {
+        if (recoveredAt !== undefined && !hasRelapsed(unit, recoveredAt)) return
         const key = `${unit.person} ${unit.unit} ${unit.reads.join(' ')}`
-        if (!counted.has(key)) found.set(changeId, add(unit, arrival, found.get(changeId)))
+        const sum = found.get(changeId) ?? { ...nobody, isRelapse: recoveredAt !== undefined }
+        if (!counted.has(key)) found.set(changeId, add(unit, arrival, sum))
         counted.add(key)
       })
     }
@@ -76,20 +83,27 @@ export function* countByChange(
   return found
 }
 
-function add(
-  unit: KnownUnit,
-  { change, isRollback, index }: Arrival,
-  sum: Unwell = {
-    failing: 0,
-    silent: 0,
-    dead: 0,
-    since: Infinity,
-    failingSince: Infinity,
-    afterRollback: 0,
-  },
-): Unwell {
+/** A recovery is recorded without the units that are gone, and trouble that begins long after it has another cause. */
+function hasRelapsed(unit: KnownUnit, recoveredAt: Ms): boolean {
+  const isGone = isSilentUnit(unit) && (unit.diedOf === undefined || unit.heardAt < recoveredAt)
+  return !isGone && (firstProblemOf(unit)?.since ?? 0) <= recoveredAt + relapseMs
+}
+
+const isSilentUnit = ({ problem, presence }: KnownUnit): boolean =>
+  problem?.kind === 'silent' || presence === 'left'
+
+const nobody = {
+  failing: 0,
+  silent: 0,
+  dead: 0,
+  since: Infinity,
+  failingSince: Infinity,
+  afterRollback: 0,
+}
+
+function add(unit: KnownUnit, { change, isRollback, index }: Arrival, sum: Unwell): Unwell {
   const { since = 0, revision = 0 } = firstProblemOf(unit) ?? {}
-  const isSilent = unit.problem?.kind === 'silent' || unit.presence === 'left'
+  const isSilent = isSilentUnit(unit)
   sum[isSilent ? 'silent' : 'failing'] += 1
   if (unit.diedOf !== undefined) sum.dead += 1
   const harmedAt = Math.max(change.at, Math.floor(since))

@@ -171,6 +171,44 @@ await t.test('a recorded recovery is not shown while the units fail again', asyn
   t.strictSame([awaitsRecovery, recoveredAt, endedBy], [true, undefined, undefined])
 })
 
+await t.test(
+  'status lists a relapse as the incident does, also of a program that died',
+  async (t) => {
+    const { scene, id } = await rolledBack()
+    await recover(scene)
+    await scene.pass(20)
+    scene.fail('a', 'silent', { diedOf: { kind: 'failing', revision: 1, since: scene.now } })
+    await scene.pass(15)
+    t.match(scene.survey.ongoing, [{ changeId: id, failing: 1 }])
+    t.has(scene.incident(id), { awaitsRecovery: true })
+  },
+)
+
+await t.test('a failure long after the recovery is not listed under the rollback', async (t) => {
+  const { scene, id } = await rolledBack()
+  await recover(scene)
+  await scene.pass(150, 5000)
+  scene.fail('b')
+  await scene.pass(15)
+  t.same([scene.survey.ongoing, scene.incident(id).endedBy], [[], 'rollback'])
+})
+
+await t.test(
+  'nor is a replica that the change has killed, once the others have recovered',
+  async (t) => {
+    const scene = new IncidentScene()
+    const id = await scene.finished()
+    scene.fail('a', 'silent', { diedOf: { kind: 'failing', revision: 1, since: scene.now } })
+    await scene.pass(10)
+    scene.rollBack(id)
+    scene.run('b', 'c')
+    await scene.pass(5)
+    t.match(scene.survey.ongoing, [{ changeId: id, failing: 1 }])
+    await scene.pass(90, 2000)
+    t.same([scene.survey.ongoing, typeof scene.incident(id).recoveredAt], [[], 'number'])
+  },
+)
+
 await t.test('a blamed change that stays active ends when its units come back', async (t) => {
   const scene = new IncidentScene()
   const id = await scene.finished()
