@@ -34,3 +34,12 @@ export interface CliEnvironment {
   onInterrupt(callback: () => void): () => void
   runAs(role: Role): void
 }
+
+/** The environment is not spread, because its getters must stay lazy. */
+export function withMembers(
+  environment: CliEnvironment,
+  members: Partial<CliEnvironment>,
+): CliEnvironment {
+  const fields = [environment, members].map((one) => Object.getOwnPropertyDescriptors(one))
+  return Object.defineProperties({}, { ...fields[0], ...fields[1] }) as CliEnvironment
+}

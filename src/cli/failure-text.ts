@@ -101,6 +101,8 @@ const hiddenDetails: ReadonlySet<string> = new Set([
   'unplaced',
   // For several decisions, the message names those that failed.
   'changes',
+  // Each cluster has printed its own outcome.
+  'clusters',
   // The message of `--wait` names the units.
   'adoption',
   // These let a program tell apart failures with one code. The message and its advice say the same.

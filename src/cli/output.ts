@@ -11,6 +11,7 @@ import type { CountersignError } from '../base/errors.js'
 import type { CliEnvironment, TextSink } from './environment.js'
 import { failureLines, type FailureContext } from './failure-text.js'
 import { fitLines } from './layout/fit-lines.js'
+import { nameCluster } from './printed-commands.js'
 import { flatLines, plainStyle, styleFor, type Lines, type Style } from './terminal-text.js'
 
 /** `brief` leaves out what is the same for most changes. `--verbose` asks for `whole`. */
@@ -23,6 +24,8 @@ export interface Output {
   /** Colours for remarks on stderr. */
   readonly remarkStyle: Style
   readonly columns: number
+  /** Returns the option that printed commands get, such as `--cluster eu`, or nothing. */
+  readonly clusterOption: () => string
   /** Prints the result: once per command, or once per event of a stream. `lines` must already be escaped. */
   result(value: object, lines: () => Lines): void
   /** Prints a note on stderr, such as what will be signed or what to run next. Omitted with `--json`. */
@@ -39,6 +42,7 @@ interface OutputOptions extends FailureContext {
   readonly command: () => string
   /** The result is data, such as a value or a file, and is not wrapped even at a terminal. */
   readonly printsData?: boolean
+  readonly clusterOption?: Output['clusterOption'] | undefined
 }
 
 /** Tracked per stream, because a command's failure and its progress are printed by different `Output` objects. */
@@ -47,6 +51,12 @@ const showsProgress = new WeakSet<TextSink>()
 export function createOutput(environment: CliEnvironment, options: OutputOptions): Output {
   const { stdout, stderr } = environment
   const remarks = styleFor(stderr, environment.variables)
+  const { clusterOption = () => '' } = options
+  /** Output for a pipe or a file is never wrapped. */
+  const fitted = (sink: TextSink, given: Lines): readonly string[] => {
+    const lines = nameCluster(flatLines(given), clusterOption)
+    return sink.isTerminal ? fitLines(lines, sink.columns) : lines
+  }
   const clearProgress = (): void => {
     if (showsProgress.delete(stderr)) stderr.write('\r\u001b[K')
   }
@@ -56,6 +66,7 @@ export function createOutput(environment: CliEnvironment, options: OutputOptions
     style: options.json ? plainStyle : styleFor(stdout, environment.variables),
     remarkStyle: remarks,
     columns: stdout.columns,
+    clusterOption,
     result(value, lines) {
       clearProgress()
       if (options.json) writeJson(stdout, { ok: true, command: options.command(), result: value })
@@ -96,14 +107,15 @@ export function createOutput(environment: CliEnvironment, options: OutputOptions
 }
 
 /** For progress and warnings that go to stderr even beside `--json`. */
-export function createLog(environment: CliEnvironment): Output {
-  return createOutput(environment, { json: false, command: () => '' })
-}
-
-/** Output for a pipe or a file is never wrapped. */
-function fitted(sink: TextSink, given: Lines): readonly string[] {
-  const lines = flatLines(given)
-  return sink.isTerminal ? fitLines(lines, sink.columns) : lines
+export function createLog({
+  environment,
+  output,
+}: {
+  readonly environment: CliEnvironment
+  readonly output?: Output
+}): Output {
+  const clusterOption = output?.clusterOption
+  return createOutput(environment, { json: false, command: () => '', clusterOption })
 }
 
 function writeLines(sink: TextSink, lines: readonly string[]): void {

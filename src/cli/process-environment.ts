@@ -34,7 +34,7 @@ export function processEnvironment(): ProcessEnvironment {
       : streams.flush())
     const loss = role === 'daemon' ? undefined : streams.loss
     if (loss !== undefined) {
-      createLog(environment).failure(loss)
+      createLog({ environment }).failure(loss)
       await streams.flush()
     }
     // Exit explicitly, because a connection to a hung node would keep the process alive.

@@ -64,7 +64,9 @@ export async function runCommandLine(
     const failed = asFailure(thrown, running.command)
     const error = (await sessions.at(-1)?.route.explain(failed)) ?? failed
     const { command, canReadLocally } = running
-    createOutput(environment, { json, command: () => command, canReadLocally }).failure(error)
+    const clusterOption = sessions.at(-1)?.output.clusterOption
+    const how = { json, command: () => command, canReadLocally, clusterOption }
+    createOutput(environment, how).failure(error)
     // A refusal is an answer, so the nodes can be asked. After silence, that would only be a second wait.
     if (!errorTable[error.code].retryable && error.code !== 'CANCELLED') {
       await sessions.at(-1)?.finish()

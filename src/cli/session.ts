@@ -14,13 +14,14 @@ import type { AsyncSigner } from '../core/signing/index.js'
 import { escapeLine, shellWord } from './terminal-text.js'
 import { cancelled, usage } from '../base/failures.js'
 import { findCluster, type FolderUse, type FoundCluster } from './find-cluster.js'
+import { knownClusters } from './known-clusters.js'
 import type { LearnTime, NodeNews } from './node-news.js'
 import { createOutput, type Output } from './output.js'
 import type { OwnKey } from './people/own-key.js'
 import { Route } from './route.js'
 import { lengthText, parseTime } from '../base/time-text.js'
 import type { SharedOptions, TextOptions } from './shared-options.js'
-import type { CliEnvironment } from './environment.js'
+import { withMembers, type CliEnvironment } from './environment.js'
 import type { Author } from '../client/changes/index.js'
 
 export interface Session {
@@ -34,7 +35,7 @@ export interface Session {
   readonly found: () => FoundCluster
   /** True if an option or a variable names the folder. */
   readonly isFolderNamed: boolean
-  /** ` --dir <dir>` or ` --cluster <name>` to append to suggested commands. Empty if the user gave neither. */
+  /** ` --dir <dir>` to append to suggested commands, if the user gave that. The output adds `--cluster` by itself. */
   readonly dirOption: string
   /** `ticket` is set only by the commands that propose, and `notSecret` by those that take a text. */
   readonly options: SharedOptions & Pick<TextOptions, 'ticket' | 'notSecret'>
@@ -81,6 +82,8 @@ export interface Session {
   /** Called after the command has succeeded or was refused. It notes changes of the nodes for the next command, and never fails. */
   readonly finish: () => Promise<void>
   readonly close: () => void
+  /** Opens a session of the same command with other options, as for another cluster. The caller closes it. */
+  readonly openOther: (environment: CliEnvironment, options: SharedOptions) => Session
   /** The words of the command line after `--`. */
   readonly afterDashes: readonly string[]
   /** The exit code if the command does not fail. `exec` sets that of its program. */
@@ -108,14 +111,15 @@ export function createSession(
     afterDashes = [],
     folder = 'search',
     learnsNodes = 'afterwards',
+    options = command.optsWithGlobals<SharedOptions>(),
   }: {
     readonly printsData?: boolean
     readonly afterDashes?: readonly string[]
     readonly folder?: FolderUse
     readonly learnsNodes?: LearnTime
+    readonly options?: SharedOptions
   } = {},
 ): Session {
-  const options = command.optsWithGlobals<SharedOptions>()
   const route = new Route(given, options)
   const environment = following(route, given)
   const name = commandName(command)
@@ -124,6 +128,7 @@ export function createSession(
     verbose: options.verbose === true,
     command: () => name,
     printsData,
+    clusterOption,
   })
   const resolve = (file: string): string => path.resolve(environment.workingDirectory, file)
   let found: FoundCluster | undefined
@@ -153,7 +158,7 @@ export function createSession(
     get isFolderNamed() {
       return /^[-$]/.test(session.found().by)
     },
-    dirOption: folderOption(options),
+    dirOption: options.dir === undefined ? '' : ` --dir ${shellWord(options.dir)}`,
     options,
     resolve,
     afterDashes,
@@ -222,6 +227,7 @@ export function createSession(
       if (answer === null || !/^y(es)?$/i.test(answer.trim()))
         throw cancelled('Cancelled. Nothing was sent.')
     },
+    openOther: (other, itsOptions) => createSession(other, command, { options: itsOptions }),
     finish: async () => news?.finish(client),
     close() {
       if (closed) return
@@ -242,6 +248,14 @@ export function createSession(
     },
   }
   return session
+
+  /** A command that has not looked for its cluster, or creates one, prints nothing about the one that would be found. */
+  function clusterOption(): string {
+    if (found?.listed === undefined || (folder === 'new' && options.cluster === undefined))
+      return ''
+    const isNeeded = options.cluster !== undefined || knownClusters(environment).length > 1
+    return isNeeded ? `--cluster ${shellWord(found.listed.name)}` : ''
+  }
 
   // Imported lazily, because help and completion need neither documents nor signatures.
   async function readCluster(): Promise<ClusterDirectory> {
@@ -361,23 +375,13 @@ export function createSession(
   }
 }
 
-/** The environment is not spread, because its getters must stay lazy. */
 export function following(route: Route, environment: CliEnvironment): CliEnvironment {
-  const connect: CliEnvironment['connect'] = (how) =>
-    environment.connect({ via: route.via, ...how })
-  const fields = Object.getOwnPropertyDescriptors(environment)
-  return Object.defineProperties(
-    {},
-    { ...fields, connect: { value: connect, enumerable: true } },
-  ) as CliEnvironment
+  return withMembers(environment, {
+    connect: (how) => environment.connect({ via: route.via, ...how }),
+  })
 }
 
 const withYes = 'Review the change with `preview` or `show`, then add `--yes`.'
-
-function folderOption({ dir, cluster }: SharedOptions): string {
-  if (dir !== undefined) return ` --dir ${shellWord(dir)}`
-  return cluster === undefined ? '' : ` --cluster ${shellWord(cluster)}`
-}
 
 function nonEmpty(text: string | undefined): string | undefined {
   return text === '' ? undefined : text

@@ -164,7 +164,7 @@ export async function decide(
   if (asks || read.length > 1) await checkAll(decider, read, selection.isGathered)
   const signatory = { ...author, notAfter: await client.notAfter() }
   await show(decider, read, signatory, selection.notes)
-  for (const text of selection.warnings ?? []) createLog(session.environment).warn(text)
+  for (const text of selection.warnings ?? []) createLog(session).warn(text)
   if (commonMeaning(word, read) === 'reject' && asks) {
     session.output.note('To only ask a question, use `countersign comment`.')
   }

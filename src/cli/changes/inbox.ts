@@ -25,6 +25,7 @@ import {
 } from '../../domain/wording/review/index.js'
 import type { RolloutNeed, WaitingListed } from '../../domain/queries/index.js'
 import type { OpenSession } from '../command-module.js'
+import { hasCluster, knownClusters } from '../known-clusters.js'
 import { changeRowLines } from '../present/change-rows.js'
 import { plainJson } from '../present/plain-json.js'
 import type { Session } from '../session.js'
@@ -51,7 +52,22 @@ export function define(command: Command, open: OpenSession): void {
   addListOptions(command).action((options: ListOptions) => showWaiting(open(), options))
 }
 
-export async function showWaiting(session: Session, { limit, local }: ListOptions): Promise<void> {
+export async function showWaiting(session: Session, options: ListOptions): Promise<void> {
+  const clusters = knownClusters(session.environment)
+  if (clusters.length < 2 || isAboutOneCluster(session)) return showWaitingIn(session, options)
+  // Imported lazily, because most people have one cluster.
+  const { reportEachCluster } = await import('../each-cluster.js')
+  return reportEachCluster(session, clusters, (own) => showWaitingIn(own, options))
+}
+
+/** In a cluster's folder, a script that reads the JSON must not get another form once its user has joined a second one. */
+function isAboutOneCluster({ found, isFolderNamed, options, output }: Session): boolean {
+  if (isFolderNamed || (options.address ?? options.via) !== undefined) return true
+  const { directory, listed } = found()
+  return hasCluster(directory) && (listed === undefined || output.json)
+}
+
+async function showWaitingIn(session: Session, { limit, local }: ListOptions): Promise<void> {
   const { output, environment, dirOption } = session
   const person = await personOf(session, local === true)
   const client = await session.client()

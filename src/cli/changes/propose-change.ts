@@ -87,7 +87,7 @@ export async function proposeChange(
   if (!agreed.isPreviewed) session.output.note(nodeWarningLines(change, session.output.remarkStyle))
   if (agreed.use) {
     for (const text of await otherNameWarnings(session, message.body, agreed.use.document))
-      createLog(session.environment).warn(escapeLine(text))
+      createLog(session).warn(escapeLine(text))
   }
   if (isChoice(agreed.use)) await reportProgress(session, client, message.body.changeId)
   return [{ changeId: message.body.changeId, of: 'change' }]

@@ -50,6 +50,7 @@ interface ProposeOptions extends ChangeOptions, WaitOptions {
   readonly rewrite?: readonly string[]
   readonly private?: true
   readonly safeDefaults?: true
+  readonly allClusters?: true
 }
 
 /** The help shows the headings in the order in which their first options are defined. */
@@ -73,6 +74,7 @@ const optionGroups: Readonly<Record<string, readonly string[]>> = {
     'extend',
     'rewrite',
     'then',
+    'all-clusters',
   ],
   'Protect the cluster:': ['private', 'safe-defaults'],
   'When it takes effect:': ['assert', 'depends-on', 'not-before', 'manual', 'open', 'use'],
@@ -87,6 +89,9 @@ const optionGroups: Readonly<Record<string, readonly string[]>> = {
     'prompt-file',
   ],
 }
+
+/** Other options are for ordinary changes, or name something in one cluster. */
+const switchOptions = ['set', 'set-string', 'for', 'title', 'reason', 'ticket', 'not-secret']
 
 export function define(command: Command, open: OpenSession): void {
   addChangeOptions(command)
@@ -121,9 +126,22 @@ export function define(command: Command, open: OpenSession): void {
         'add what this cluster lacks of a new one: privacy, rollback by the nodes, and stages',
       ).conflicts(['like', 'extend', 'rewrite', 'promote', 'then', 'emergency', 'private']),
     )
+  const others = command.options.filter((option) => !switchOptions.includes(option.name()))
+  command
+    .addOption(
+      new Option('--all-clusters', 'use a switch in each of your clusters').conflicts(
+        others.map((option) => option.attributeName()),
+      ),
+    )
     .option(...waitOption())
     .action(async (options: ProposeOptions) => {
       const session = open()
+      if (options.allClusters) {
+        // Imported lazily, because most proposals are for one cluster.
+        const { switchEverywhere } = await import('./switch-everywhere.js')
+        await switchEverywhere(session, options)
+        return
+      }
       const author = await ratingAuthor(session)
       // The author of restricted values must also read them, even without `--as`.
       if (options.then !== undefined) session.actAs(author.person)

@@ -40,7 +40,7 @@ export async function waitBehind(
   ids: Queue<Hex16>,
   waitMs = usualWaitMs,
 ): Promise<Queue<Version>> {
-  const log = createLog(session.environment)
+  const log = createLog(session)
   const endMs = performance.now() + waitMs
   const ahead = `Change ${shortId(ids.older)} is approved, and goes first.`
   const again = `Run this command again, or change ${shortId(ids.own)} may go stale.`

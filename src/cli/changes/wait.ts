@@ -132,7 +132,7 @@ class Wait {
     this.#context = context
     this.#awaited = awaited
     this.#id = shortId(awaited.changeId)
-    this.#log = createLog(context.session.environment)
+    this.#log = createLog(context.session)
   }
 
   async finish(): Promise<Adoption> {

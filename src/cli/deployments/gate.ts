@@ -124,7 +124,7 @@ export function define(command: Command, open: OpenSession): void {
         ...definedFields({ second }),
       }
       await refuseUnwritable(session, text, options)
-      const log = createLog(session.environment)
+      const log = createLog(session)
       const { approval, receipt } = await passGate(session, log, request)
       await write(session.resolve(options.receipt), 'receipt', receipt)
       if (manifest !== undefined) await handOver({ session, log }, manifest, options)
@@ -225,7 +225,7 @@ async function subjectOf(
   if (typeof given === 'string') {
     const artifact = await readArtifactOrPlan(session, given, options.plan)
     const warning = await mistakeIn(session.resolve(given), given)
-    if (warning !== null) createLog(session.environment).note(escapeLine(warning))
+    if (warning !== null) createLog(session).note(escapeLine(warning))
     const reference = readReference(given)
     const isNamed =
       options.name !== undefined || (reference.kind === 'digest' && reference.name !== null)

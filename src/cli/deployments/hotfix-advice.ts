@@ -61,7 +61,7 @@ export async function linkedLines(session: Session, copied: ChangeSummary): Prom
 export async function warnOfWaiting(session: Session, { paths }: ChangeSummary): Promise<void> {
   const context = { client: await session.client(), clusterId: (await session.cluster()).clusterId }
   for (const text of await findWaitingBeside(context, paths[0] ?? ''))
-    createLog(session.environment).warn(escapeLine(text))
+    createLog(session).warn(escapeLine(text))
 }
 
 /** The command comes last, so that it can be copied. */

@@ -25,12 +25,12 @@ export function withdrawOutdated(
   })
 }
 
-export function leftOpenNotice({
-  environment,
-}: Session): (changeId: string, error: CountersignError) => void {
+export function leftOpenNotice(
+  session: Session,
+): (changeId: string, error: CountersignError) => void {
   return (changeId, { message }) => {
     const id = shortId(changeId)
-    createLog(environment).note(
+    createLog(session).note(
       `Change ${id} is out of date, and still open. ${escapeLine(plainWords(message))} To close it: countersign withdraw ${id}`,
     )
   }

@@ -11,13 +11,10 @@ export function fitLines(texts: readonly string[], columns: number): readonly st
   const lines = texts.flatMap((text) => text.split('\n'))
   if (lines.every((line) => widthOf(line) <= columns)) return lines
   const parts: (readonly string[])[] = []
-  let isUnderPath = false
+  const isValue = markValues(lines)
   for (let at = 0; at < lines.length; at += 1) {
     const line = lines[at] ?? ''
-    const plain = withoutColours(line)
-    const isValue: boolean = isUnderPath && plain.startsWith('    ')
-    isUnderPath = isValue || pathHeading.test(plain) || (isUnderPath && sentence.test(plain))
-    if (isValue || pathWithValue.test(plain)) {
+    if (isValue[at] === true) {
       parts.push(breakValue(line, columns))
       continue
     }
@@ -26,6 +23,17 @@ export function fitLines(texts: readonly string[], columns: number): readonly st
     at += table?.rows.length ?? 0
   }
   return parts.flat()
+}
+
+/** Says of each line whether it shows a value. */
+export function markValues(lines: readonly string[]): readonly boolean[] {
+  let isUnderPath = false
+  return lines.map((line) => {
+    const plain = withoutColours(line)
+    const isValue: boolean = isUnderPath && plain.startsWith('    ')
+    isUnderPath = isValue || pathHeading.test(plain) || (isUnderPath && sentence.test(plain))
+    return isValue || pathWithValue.test(plain)
+  })
 }
 
 // Values are not wrapped like prose: people sign what they read, so a space must not turn into a line break.

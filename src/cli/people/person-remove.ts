@@ -16,6 +16,7 @@ import { badInput } from '../../base/failures.js'
 import type { Governance } from '../../client/changes/governed-documents.js'
 import { proposeIdentity } from './propose-identity.js'
 import { findPerson, findSponsor, nameOf } from './find-person.js'
+import { findMemberElsewhere } from './member-elsewhere.js'
 import { handOver } from './hand-over.js'
 import { escapeLine } from '../terminal-text.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
@@ -30,7 +31,8 @@ export function define(command: Command, open: OpenSession): void {
       await proposeIdentity(session, options, async (found, genesis) => {
         const person = findPerson(found, text)
         if (person.status === 'removed') {
-          throw badInput(`${nameOf(person)} was already removed.`, 'There is nothing to do.')
+          session.output.note((await findMemberElsewhere(session, person)).lines)
+          throw badInput(`${nameOf(person)} was already removed.`, 'There is nothing to do here.')
         }
         const readers = await readerListsOf(client, person.id)
         const author = (await session.signer()).person
@@ -50,7 +52,9 @@ export function define(command: Command, open: OpenSession): void {
             founderLines(found, genesis, person),
             await loginLines(client, person),
           )
-          return json
+          const elsewhere = await findMemberElsewhere(session, person)
+          session.output.note(elsewhere.lines)
+          return { ...json, otherClusters: elsewhere.json }
         }
         const removal = planRemoval(found, genesis, person, readers)
         const sponsored = agentsOf(found, person.id).map((one) => sponsorLine(one, person.id, to))
@@ -66,7 +70,8 @@ Removes the person, revokes their keys and takes them out of their groups, in
 one change. The id cannot be used again. For a temporary absence use
 \`countersign person suspend\`. If they sponsor pipelines or AI agents, a second
 change gives those a new sponsor. One command approves both. It then names the
-secrets that they have seen, which you should rotate.`
+secrets that they have seen, which you should rotate, and your other clusters
+in which they are still a member.`
 
 function sponsorLine(agent: Person, from: string, to: string | undefined): string {
   return to === undefined

@@ -61,7 +61,7 @@ function accountOfAuthor({ environment }: Session, { author }: PullRequest): rea
 function jobDialog(session: Session): JobDialog {
   const { output, environment } = session
   // The log is printed even with `--json`.
-  const log = createLog(environment)
+  const log = createLog(session)
   const page = environment.variables['COUNTERSIGN_PAGE'] ?? ''
   return {
     ...importReporter(session),

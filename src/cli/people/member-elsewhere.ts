@@ -1,0 +1,67 @@
+/** A removal is for one cluster. This finds the user's other clusters in which the person is still a member. */
+import type { Person } from '../../core/approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { readGovernance } from '../../client/changes/governed-documents.js'
+import { inEachCluster } from '../each-cluster.js'
+import { explain } from '../failure-text.js'
+import { knownClusters, type KnownCluster } from '../known-clusters.js'
+import type { Session } from '../session.js'
+import type { SharedOptions } from '../shared-options.js'
+import { escapeLine, escapeSentence, shellWord } from '../terminal-text.js'
+import { nameOf } from './find-person.js'
+
+interface OtherCluster {
+  readonly cluster: string
+  /** Who may be the same person there. Null if the cluster could not be asked. */
+  readonly members: readonly string[] | null
+}
+
+export async function findMemberElsewhere(
+  session: Session,
+  person: Person,
+): Promise<{ readonly lines: readonly string[]; readonly json: readonly OtherCluster[] }> {
+  const others = knownClusters(session.environment).filter(
+    ({ folder }) => folder !== session.directory,
+  )
+  // A key, an address or an audience that was given belongs to this cluster.
+  const optionsFor = (known: KnownCluster): SharedOptions => {
+    const { json, timeout } = session.options
+    return definedFields({ as: known.person ?? session.person(), json, timeout })
+  }
+  const outcomes = await inEachCluster(
+    session,
+    others,
+    async (other) => {
+      const { genesis } = await other.cluster()
+      const { people } = await readGovernance(await other.client(), genesis)
+      return people.filter((one) => one.status !== 'removed' && mayBeSame(one, person))
+    },
+    optionsFor,
+  )
+  return {
+    lines: outcomes.flatMap((outcome) => {
+      const cluster = escapeLine(outcome.cluster)
+      if (!outcome.ok) {
+        const why = escapeSentence(explain(outcome.error).message)
+        return `It is not known whether ${person.id} is a member of ${cluster}. ${why}`
+      }
+      return outcome.result.map(
+        (one) =>
+          `${escapeLine(nameOf(one))} is still a member of ${cluster}. If that is the same person: countersign person remove ${one.id} --cluster ${shellWord(cluster)}`,
+      )
+    }),
+    json: outcomes.map((one) => ({
+      cluster: one.cluster,
+      members: one.ok ? one.result.map(({ id }) => id) : null,
+    })),
+  }
+}
+
+/** Each cluster chooses its own ids. */
+function mayBeSame(one: Person, other: Person): boolean {
+  return (
+    one.id === other.id ||
+    one.displayName.toLowerCase() === other.displayName.toLowerCase() ||
+    (one.accounts ?? []).some((account) => other.accounts?.includes(account) === true)
+  )
+}
