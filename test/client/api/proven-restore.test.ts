@@ -64,6 +64,17 @@ function proposeRollback(
 
 const before = { '/prod/a': 1, '/prod/b': 1 }
 
+await t.test('only changes since a restore can be blamed for failing replicas', (t) => {
+  const harness = harnessOf()
+  harness.restore()
+  const changeId = harness.activated({ '/prod/new': 2 })
+  t.same(
+    harness.machine.reads.deliveries().map((one) => one.changeId),
+    [changeId],
+  )
+  t.end()
+})
+
 await t.test('a restore ends the grant, and a proposed rollback takes its place', async (t) => {
   for (const level of [10, 11]) {
     const harness = harnessOf(level)

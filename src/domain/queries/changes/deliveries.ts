@@ -1,5 +1,6 @@
 /** What a node needs to compare the reports of units with a change: who has it, and what the nodes have said so far. */
 import {
+  epochStartIndex,
   predates,
   isLayoutPath,
   unitReportsTrigger,
@@ -161,10 +162,17 @@ export function deliveredChanges(context: ReadContext): readonly DeliveredChange
   const latest = watchedActivations(context.state).map((id) => activations.get(id)?.changeId)
   const ids = new Set([...stageIndex.rollingOut, ...latest, ...latestRolledBack(context)])
   const activatedAt = ({ delivery }: DeliveredChange): Revision => delivery.moves[0]?.index ?? 0
+  // A restore has delivered all values anew, so what fails after it says nothing about a change that was over by then.
+  const restoredAt = epochStartIndex(context.state.stored.appliedIndex)
+  const isCurrent = (change: DeliveredChange): boolean =>
+    (change.rollback?.index ?? change.delivery.moves.at(-1)?.index ?? 0) >= restoredAt ||
+    change.wants.length > 0 ||
+    stageIndex.rollingOut.has(change.changeId)
   return [...ids]
     .flatMap((changeId) =>
       changeId === undefined ? [] : (deliveredChange(context, changeId) ?? []),
     )
+    .filter(isCurrent)
     .sort((a, b) => activatedAt(a) - activatedAt(b))
 }
 
