@@ -116,7 +116,9 @@ class SharedTerminal {
       isTerminal: sink.isTerminal,
       columns: sink.columns,
       // Only progress comes without the end of a line, and several clusters cannot share its one line.
-      write: (text) => void (text.endsWith('\n') && held.push([sink, text])),
+      write: (text) => {
+        if (text.endsWith('\n')) held.push([sink, text])
+      },
     })
     const asking = <Answer>(ask: () => Promise<Answer>): Promise<Answer> =>
       this.#inTurn(() => {

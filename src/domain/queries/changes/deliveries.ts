@@ -162,7 +162,7 @@ export function deliveredChanges(context: ReadContext): readonly DeliveredChange
   const latest = watchedActivations(context.state).map((id) => activations.get(id)?.changeId)
   const ids = new Set([...stageIndex.rollingOut, ...latest, ...latestRolledBack(context)])
   const activatedAt = ({ delivery }: DeliveredChange): Revision => delivery.moves[0]?.index ?? 0
-  // A restore has delivered all values anew, so what fails after it says nothing about a change that was over by then.
+  // A restore has delivered all values again, so what fails after it says nothing about a change that was over by then.
   const restoredAt = epochStartIndex(context.state.stored.appliedIndex)
   const isCurrent = (change: DeliveredChange): boolean =>
     (change.rollback?.index ?? change.delivery.moves.at(-1)?.index ?? 0) >= restoredAt ||
