@@ -5,7 +5,7 @@ import { encodeCanonical } from '../../../src/core/signing/index.js'
 import type { Ledger } from '../../../src/client/replica/index.js'
 import { json } from '../../support/state-machine/harness.js'
 import { testUnit } from './test-unit.js'
-import { shopCluster, valuesOf } from './units.js'
+import { shopCluster } from './units.js'
 
 const restoredAt = 1_000_000_000
 

@@ -68,7 +68,7 @@ await t.test('signers see the standing approvals and temporary values that it af
   const body = { ...planned(new ReceiptHarness({}, 8)), featureLevel: 16 }
   const scene = new FleetScene()
   const shown = (isKnown = true): string => {
-    const standing = standingAtRestore(scene.reads, scene.harness.now)
+    const standing = standingAtRestore(scene.harness.machine.reads, scene.harness.now)
     const known = { nowMs: body.at, ...(isKnown && { standing }) }
     return restoreLines(body, unsigned(body), known).join('\n')
   }
