@@ -4,6 +4,7 @@ import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import type { AuditLogStatusView, CountersignClient, StatusView } from '../../client/api/index.js'
 import {
+  canLoseText,
   compareStates,
   differentBuildsLines,
   groupByBuild,
@@ -121,6 +122,7 @@ export function define(command: Command, open: OpenSession): void {
         // Without a leader, nobody can help a service before the nodes work again.
         hasLeader && trouble.map((one) => troubleLines(one, session)),
         ...verdictLines(verdict, output.style),
+        verdict.canLose !== undefined && canLoseText(verdict.canLose),
         '',
         !hasLeader && trouble.map((one) => troubleLines(one, session)),
         ...humanLines(answers, names, {

@@ -235,4 +235,35 @@ export interface MaintenanceView {
   readonly isExample: boolean
   /** The short id of the node's analyser key, or empty if it has none. */
   readonly analyser?: { readonly key: string }
+  readonly protection?: ProtectionView
+}
+
+export interface ProtectionView {
+  /** The node itself, and what its peers last said about themselves. */
+  readonly nodes: readonly NodeProtection[]
+  /** For the rules that let detectors roll a change back. */
+  readonly rollbackNeeds: readonly RollbackNeed[]
+  readonly isAutomationOff: boolean
+}
+
+export type DetectorState = 'acts' | 'watches' | 'unregistered' | 'no-key'
+
+export interface NodeProtection {
+  readonly nodeId: string
+  readonly detector: DetectorState
+  readonly hasAnalyser: boolean
+  readonly settings: readonly GivenSetting[]
+}
+
+/** A key of node.json that differs from its default. Anybody may read it, so it has no value. */
+export interface GivenSetting {
+  readonly key: string
+  /** For an entry of a list: the host of a webhook, the name of a witness, or the id of a source. Otherwise empty. */
+  readonly item: string
+}
+
+/** The detectors of `count` of these nodes must agree. */
+export interface RollbackNeed {
+  readonly count: number
+  readonly nodes: readonly string[]
 }

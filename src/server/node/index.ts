@@ -40,6 +40,7 @@ export {
   type ConfiguredWebhook,
 } from './notifications/configured-webhooks.js'
 export type { NoticeSources } from './notifications/change-facts.js'
+export type { NodeContact } from './notifications/notice.js'
 export { storedEntries } from './recovery/peer-answers.js'
 export {
   genesisSnapshotOf,

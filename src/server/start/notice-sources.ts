@@ -1,12 +1,12 @@
 import { everyMember } from '../../core/approval/index.js'
 import { timeSlices } from '../../base/time-slices.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
-import type { NoticeSources } from '../node/index.js'
-import type { ConfigReads } from '../node/ports/index.js'
+import type { NodeContact, NoticeSources } from '../node/index.js'
+import type { ConfigReads, NodeStatus } from '../node/ports/index.js'
 import { isSuspect } from '../../domain/risk/index.js'
 import type { FirstWrites } from '../../domain/queries/index.js'
 import { publicReads } from '../api/access/index.js'
-import { differenceOf } from '../api/reading/index.js'
+import { differenceOf, isAway } from '../api/reading/index.js'
 import { adoptionsOf, type Fleet } from '../api/reports/index.js'
 
 /** A webhook sees what a reader without a token sees, in the words of the command line and the page. */
@@ -42,4 +42,16 @@ export async function publicAdoption(
   if (isOpen || adoption === undefined) return adoption
   const { waitsFor: _why, nextSteps: _steps, ...counts } = adoption
   return { ...counts, stragglers: [] }
+}
+
+/** A symptom is cleared only a while after its end, so a node that is back does not count as silent here. */
+export function contactOf(status: NodeStatus): NodeContact {
+  const { health, raft } = status
+  return {
+    silent: health.filter(
+      ({ node, symptoms }) => symptoms.includes('silent') && isAway(status, node),
+    ),
+    voters: raft.voters,
+    configurationIndex: raft.configurationIndex,
+  }
 }

@@ -2,8 +2,9 @@ import { parseAddress } from '../../base/address.js'
 import { certificatesIn, summaryOf } from '../../base/certificates.js'
 import { shortId } from '../../base/short-id.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { pageUrlOf } from '../node/config/index.js'
+import { pageUrlOf, sharedSettingsOf } from '../node/config/index.js'
 import { asJson, canonicalText } from '../../core/signing/index.js'
+import type { GivenSetting } from '../../domain/queries/index.js'
 import {
   DiskWatch,
   keepBackups,
@@ -21,14 +22,14 @@ import type { Watching } from './watching.js'
 import { defaultLimits, logInTunnel, startApi } from '../api/grpc/index.js'
 import { Mailbox, Register, repeatWithdrawals } from '../api/invitations/index.js'
 import { withLoginRequests } from '../api/login/index.js'
-import { Maintenance } from '../api/maintenance/index.js'
+import { Maintenance, Protection } from '../api/maintenance/index.js'
 import { showingExpectedStages } from '../api/reading/index.js'
 import type { StopOrder } from './stop-order.js'
 
 export async function startPorts(
   parts: NodeParts,
   { node, machine, tracing, analyserKeyId }: Engine,
-  { signals, notifier, units, responder }: Watching,
+  { signals, notifier, units, responder, detectorKeyId }: Watching,
   stopOrder: StopOrder,
 ): Promise<{ readonly clientAddress: string; readonly statusUrl: string }> {
   const { config, log, certificates, connections } = parts
@@ -49,6 +50,14 @@ export async function startPorts(
     isExample: exampleKeys.size > 0,
     // Anybody who knows the whole id may read the key's document.
     analyser: { key: shortId(analyserKeyId) },
+    protection: new Protection({
+      present: node.present,
+      nodeId: config.nodeId,
+      detectorKeyId,
+      analyserKeyId,
+      mode: config.response.mode,
+      settings: givenSettings(parts),
+    }),
     saved: await readBackups(config.dataDirectory),
     save: (records) => keepBackups(config.dataDirectory, records),
     disk: () => disk.usage,
@@ -174,6 +183,18 @@ export async function startPorts(
   opened.statusUrl = status.url
   stopOrder.set('status', () => status.close())
   return { clientAddress: api.address, statusUrl: status.url }
+}
+
+/** Entries of lists have the names that the node's log and `/status` give them, which hold no secret. */
+function givenSettings({ config, webhooks, witnesses }: NodeParts): readonly GivenSetting[] {
+  const items: Readonly<Record<string, readonly string[]>> = {
+    webhooks: webhooks.map(({ webhook }) => webhook.name),
+    witnesses: witnesses.map(({ key }) => key.name),
+    signals: config.signals.map(({ source }) => source),
+  }
+  return [...sharedSettingsOf(config).keys()].flatMap((key) =>
+    (items[key] ?? ['']).map((item) => ({ key, item })),
+  )
 }
 
 /** A node knows only its own status port. A client learns the other members from it. */

@@ -21,7 +21,7 @@ import { NodeReports, reportTickMs, type Fleet } from '../api/reports/index.js'
 import { TrialDispatcher } from '../api/trials/index.js'
 import type { Engine } from './engine.js'
 import { keepDelivered, readDelivered } from '../storage/index.js'
-import { noticeSources, publicAdoption } from './notice-sources.js'
+import { contactOf, noticeSources, publicAdoption } from './notice-sources.js'
 import { partLog, type NodeParts } from './parts.js'
 import type { StopOrder } from './stop-order.js'
 
@@ -31,6 +31,8 @@ export interface Watching {
   readonly units: NodeReports
   /** Null if this node has no detector key and therefore does not respond to incidents. */
   readonly responder: Responder | null
+  /** Empty if it has no such key. */
+  readonly detectorKeyId: string
 }
 
 export async function startWatching(
@@ -69,6 +71,7 @@ export async function startWatching(
     sources: noticeSources,
     adoption: (changeId) => publicAdoption(machine.reads, units, changeId),
     incidents: units.incidents,
+    contact: () => contactOf(node.status()),
     isBeingTried: (changeId) => units.trials?.isUnderWay(changeId) === true,
   })
   stopOrder.set('notifier', notifier)
@@ -85,7 +88,7 @@ export async function startWatching(
   replacedNodes.start()
 
   detector = await startDetector(parts, engine, { signals, units }, stopOrder)
-  return { signals, notifier, units, responder: detector.responder }
+  return { signals, notifier, units, responder: detector.responder, detectorKeyId: detector.keyId }
 }
 
 function findSignalProblems(
@@ -137,6 +140,7 @@ async function startUnits(
 interface Detector {
   readonly responder: Responder | null
   readonly unitResponder: UnitResponder
+  readonly keyId: string
 }
 
 async function startDetector(
@@ -173,7 +177,7 @@ async function startDetector(
     jobs.map((job) => () => job.stop()),
   )
   for (const job of jobs) job.start()
-  return { responder, unitResponder }
+  return { responder, unitResponder, keyId: key?.keyId ?? '' }
 }
 
 /** Starts the scrub, which rereads everything on the disk. It is the last step of startup, and nothing waits for it. */

@@ -57,6 +57,19 @@ const backupRecord = message(() => v1.BackupRecord, {
   failure: text,
 })
 
+const nodeProtection = message(() => v1.NodeProtection, {
+  nodeId: text,
+  detector: word('acts', 'watches', 'unregistered', 'no-key'),
+  hasAnalyser: flag,
+  settings: list(message(() => v1.GivenSetting, { key: text, item: text })),
+})
+
+const protection = message(() => v1.Protection, {
+  nodes: list(nodeProtection),
+  rollbackNeeds: list(message(() => v1.RollbackNeed, { count: uint64, nodes: list(text) })),
+  isAutomationOff: flag,
+})
+
 export const maintenance = message(() => v1.Maintenance, {
   now: uint64,
   disk: optional(diskUsage),
@@ -64,6 +77,7 @@ export const maintenance = message(() => v1.Maintenance, {
   warnings: list(message(() => v1.NodeWarning, { kind: text, subject: text })),
   isExample: flag,
   analyser: optional(message(() => v1.Analyser, { key: text })),
+  protection: optional(protection),
 }) satisfies Converts<MaintenanceView>
 
 export const reportBackup = unary(

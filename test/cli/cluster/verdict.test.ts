@@ -11,6 +11,8 @@ import type {
   BackupRecord,
   DiskUsage,
   MaintenanceView,
+  NodeProtection,
+  ProtectionView,
   StatusView,
 } from '../../../src/domain/queries/index.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
@@ -187,4 +189,64 @@ await t.test('an edge degrades the cluster only with a key, and under its own na
   const named = readersBy({ person: 'east' })
   t.match(shown(named), 'DEGRADED: The edge east has a disk that is 97 % full.')
   t.match(shown({ ...named, ...having({ isExample: true }) }), /^Healthy/)
+})
+
+/** The status of a, which has heard from the others. Each node is sound but for its entry in `nodes`. */
+function protectedBy(
+  nodes: Readonly<Record<string, Partial<NodeProtection>>>,
+  own: Partial<ProtectionView> = {},
+): Partial<StatusView> {
+  const sound = { detector: 'acts', hasAnalyser: true, settings: [] } as const
+  const ids = ['a', 'b', 'c']
+  return having({
+    protection: {
+      nodes: ids.map((nodeId) => ({ nodeId, ...sound, ...nodes[nodeId] })),
+      rollbackNeeds: [{ count: 2, nodes: ids }],
+      isAutomationOff: false,
+      ...own,
+    },
+  })
+}
+
+await t.test('a cluster that lacks some protection is never called healthy', async (t) => {
+  const chat = { settings: [{ key: 'webhooks', item: 'chat.example' }] }
+  const tunnel = { settings: [{ key: 'tunnel', item: '' }] }
+  const watches = { detector: 'watches' } as const
+  const needing = (count: number, ...nodes: string[]) => ({ rollbackNeeds: [{ count, nodes }] })
+  const cases: readonly (readonly [string, Partial<StatusView>, number | null | undefined])[] = [
+    ['healthy', protectedBy({}), 1],
+    ['healthy', protectedBy({}, needing(3, 'a', 'b', 'c')), 0],
+    ['healthy', protectedBy({}, { rollbackNeeds: [] }), null],
+    ['healthy', protectedBy({}, { nodes: [] }), undefined],
+    ['degraded no-contact', { ...protectedBy({ c: { detector: 'no-key' } }), away: ['c'] }, 0],
+    ['degraded no-detector', protectedBy({ c: { detector: 'unregistered' } }), 0],
+    ['degraded no-detector', protectedBy({ c: watches }), 0],
+    ['degraded no-detector', protectedBy({}, needing(2, 'a', 'b')), 0],
+    [
+      'degraded no-contact no-detector no-rollback',
+      { ...protectedBy({ b: watches }), away: ['c'] },
+      null,
+    ],
+    [
+      'healthy no-detector no-detector no-detector no-rollback',
+      protectedBy({ a: watches, b: watches, c: watches }),
+      null,
+    ],
+    ['healthy no-rollback', protectedBy({}, { isAutomationOff: true }), null],
+    ['healthy no-analyser', protectedBy({ c: { hasAnalyser: false } }), 1],
+    ['degraded lacks-settings lacks-settings', protectedBy({ c: chat }), 1],
+    ['healthy', protectedBy({ c: tunnel }), 1],
+    ['healthy lacks-settings', protectedBy({ a: tunnel, c: tunnel }), 1],
+  ]
+  for (const [expected, status, rollback] of cases) {
+    const { state, summary, reasons, notes = [], canLose } = evaluate(status)
+    t.equal([state, ...[...reasons, ...notes].map(({ kind }) => kind)].join(' '), expected)
+    t.equal(summary.startsWith('Healthy'), expected === 'healthy')
+    t.equal(canLose?.rollback, rollback, expected)
+    t.equal(canLose?.changes, status.away === undefined ? 1 : 0)
+  }
+  const heard = protectedBy({ a: chat, c: chat })
+  t.match(shown(heard), 'The node b lacks settings that others have: webhooks (chat.example).')
+  const mended = { ...b, ...protectedBy({ b: chat }) }
+  t.equal(evaluate(heard, mended).state, 'healthy', 'the word of the node itself counts')
 })

@@ -7,6 +7,7 @@ import { findShortage } from './disk-verdict.js'
 import { evaluateMaintenance } from './maintenance-verdict.js'
 import { describeIncident, ongoingIncidentsIn } from './ongoing-incidents.js'
 import { plainWords } from './plain-words.js'
+import { evaluateProtection, majorityOf, type CanLose } from './protection-verdict.js'
 import { describeReaders, type Reason } from './reader-verdict.js'
 import { raiseCommand, supportedLevel } from '../documents/index.js'
 
@@ -18,6 +19,8 @@ export interface ClusterVerdict {
   readonly reasons: readonly Reason[]
   /** What does not change the state: incidents, early warnings, and stopped readers without a key. Absent if there is nothing. */
   readonly notes?: readonly Reason[]
+  /** Absent if the state is `unavailable`. */
+  readonly canLose?: CanLose
   /** Null if none was reported. Absent if no node that answered keeps a record of backups. */
   readonly lastBackup?: LastBackup | null
 }
@@ -39,7 +42,12 @@ export function evaluateCluster(answers: readonly (StatusView | null)[]): Cluste
   const up = voters.filter((id) => !away.includes(id)).length
   const outage = findOutage(view, leaderId === null ? away : view.away, members)
   const readers = describeReaders(known.flatMap(readersOf))
-  const { concerns, ...backup } = evaluateMaintenance(known)
+  const { concerns: upkeep, ...backup } = evaluateMaintenance(known)
+  const { concerns: lacks, canLose } = evaluateProtection(known, {
+    up: members.filter((id) => !away.includes(id)),
+    voters,
+  })
+  const concerns = [...upkeep, ...lacks]
   const found = [
     ...findDamage(view, known),
     ...known.flatMap(({ badSignals }) => badSignals.map(badSignal)),
@@ -79,6 +87,7 @@ export function evaluateCluster(answers: readonly (StatusView | null)[]): Cluste
     summary,
     reasons,
     ...(notes.length > 0 && { notes }),
+    canLose,
     ...backup,
   }
 }
@@ -147,8 +156,6 @@ function findOutage(
     ? reason('no-leader', 'No leader: changes wait for an election.', detail)
     : null
 }
-
-const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1
 
 function noContact(away: readonly string[], up: number, voters: number): Reason {
   const risk = up < voters && up <= majorityOf(voters) ? '; one more failure stops all changes' : ''

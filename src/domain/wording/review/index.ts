@@ -364,3 +364,4 @@ export {
   requestRows,
   requestTones,
 } from './request-texts.js'
+export { canLoseText, spareVoters } from './protection-verdict.js'

@@ -21,6 +21,7 @@ const verdict = objectOf<ClusterVerdict>(
     summary: text,
     reasons: explained(objects, 'The most serious first.'),
     notes: optional(objects),
+    canLose: optional(anyObject),
     lastBackup: optional(orNull(anyObject)),
   },
   'Verdict',

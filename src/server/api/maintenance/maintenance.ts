@@ -5,11 +5,13 @@ import type { PeerLink } from '../../node/ports/index.js'
 import type { DiskUsage, MaintenanceView, StatusView } from '../../../domain/queries/index.js'
 import { Backups, type BackupsOptions } from './backups.js'
 import { Couriers } from './couriers.js'
+import type { Protection } from './protection.js'
 import { Warnings, type WarningFacts } from './warnings.js'
 
 interface MaintenanceOptions extends BackupsOptions {
   readonly isExample: boolean
   readonly analyser?: { readonly key: string }
+  readonly protection: Protection
   readonly disk: () => DiskUsage | undefined
   readonly facts: () => WarningFacts
 }
@@ -17,7 +19,7 @@ interface MaintenanceOptions extends BackupsOptions {
 type AskNode = (address: string) => Promise<StatusView>
 
 const roundMs = 5000
-/** A backup tells every node, so asking only helps one that was down or cut off, or is new. */
+/** A backup tells every node, and settings change only with a restart. So asking mostly helps after a lost contact. */
 const askEveryMs = 60_000
 
 export class Maintenance {
@@ -35,13 +37,14 @@ export class Maintenance {
   }
 
   view(): MaintenanceView {
-    const { wallMs, disk, isExample, analyser } = this.#options
+    const { wallMs, disk, isExample, analyser, protection } = this.#options
     return {
       now: Math.round(wallMs()),
       ...definedFields({ disk: disk(), analyser }),
       backups: this.backups.current(),
       warnings: this.#warnings.current,
       isExample,
+      protection: protection.view(),
     }
   }
 
@@ -51,8 +54,11 @@ export class Maintenance {
       this.#warnings.update({ ...facts, couriers: this.couriers.facts() }, performance.now())
       // The next round repeats what fails.
       this.backups.save().catch(ignoreFailure)
-      for (const link of facts.status.links) {
-        if (facts.status.ready && link.connected) this.#ask(link, askNode).catch(ignoreFailure)
+      const { ready, links } = facts.status
+      const reached = links.filter(({ connected }) => ready && connected)
+      this.#options.protection.keepOnly(reached.map(({ id }) => id))
+      for (const link of links) {
+        if (reached.includes(link)) this.#ask(link, askNode).catch(ignoreFailure)
         else this.#answeredAtMs.delete(link.id)
       }
     }, roundMs)
@@ -64,11 +70,15 @@ export class Maintenance {
   }
 
   async #ask({ id, hello }: PeerLink, askNode: AskNode): Promise<void> {
-    if (!hello || performance.now() - (this.#answeredAtMs.get(id) ?? -Infinity) < askEveryMs) return
+    const { protection } = this.#options
+    const isFresh = performance.now() - (this.#answeredAtMs.get(id) ?? -Infinity) < askEveryMs
+    // Somebody may be mending a difference, and waits for the verdict to show that.
+    if (!hello || (isFresh && !protection.differsFrom(id))) return
     const { nodeId, maintenance } = await askNode(hello.clientAddress)
     // A load balancer may have led to another node.
     if (nodeId !== id) return
     this.#answeredAtMs.set(id, performance.now())
+    protection.learn(id, maintenance?.protection)
     await this.backups.learn(maintenance?.backups ?? [])
   }
 }

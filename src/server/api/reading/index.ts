@@ -15,5 +15,5 @@ export {
   readWhenDue,
   type Caller,
 } from './read-in-slices.js'
-export { reportStatus, shownHealth, type ViewClock, type Watching } from './status.js'
+export { isAway, reportStatus, shownHealth, type ViewClock, type Watching } from './status.js'
 export { showingExpectedStages } from './expected-stages.js'

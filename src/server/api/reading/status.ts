@@ -112,7 +112,7 @@ export function reportStatus(status: NodeStatus, clock: ViewClock, watching: Wat
 }
 
 /** A frozen node keeps its connections open, so silence counts too. */
-function isAway({ nodeId, links, measuredLinks }: NodeStatus, id: string): boolean {
+export function isAway({ nodeId, links, measuredLinks }: NodeStatus, id: string): boolean {
   if (id === nodeId) return false
   const silentMs = measuredLinks.find(({ from, to }) => from === nodeId && to === id)?.silentMs ?? 0
   return silentMs >= silentAfterMs || !links.some((link) => link.id === id && link.connected)

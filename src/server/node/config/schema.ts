@@ -45,6 +45,7 @@ export const webhookEvents = [
   'change.closed',
   'check.failed',
   'check.overdue',
+  'node.down',
   'node.isolated',
   'node.released',
   'node.replaced',

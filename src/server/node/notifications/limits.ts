@@ -9,6 +9,8 @@ export const deliveryTimeoutMs = 15_000
 export const patienceMs = 60_000
 /** Time for which replicas of a recent change fail or are silent, while nothing is undone. Exceeded: `incident.open`. */
 export const unwellPatienceMs = 20_000
+/** Time for which a node is unhealthy as `silent`. A restart takes less. Exceeded: `node.down`. */
+export const silencePatienceMs = 20_000
 /** Time that a change waits for approvals. Programs approve sooner, and need no notification. Exceeded: `approval.wanted`. */
 export const approvalPatienceMs = 5000
 /** Time that `approval.wanted` waits for a trial that is under way. Exceeded: it is sent without the result. */

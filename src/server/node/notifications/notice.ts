@@ -36,6 +36,14 @@ export interface Notice {
   readonly commenter?: Id
 }
 
+/** What the leader hears of the other nodes. */
+export interface NodeContact {
+  readonly silent: readonly { readonly node: string; readonly since: number }[]
+  readonly voters: readonly string[]
+  /** The index of the entry that set the members. */
+  readonly configurationIndex: number
+}
+
 export interface NoticeScan {
   readonly reads: ConfigReads
   readonly sources: NoticeSources
@@ -44,6 +52,7 @@ export interface NoticeScan {
   readonly adoptions?: ReadonlyMap<string, Adoption | undefined>
   /** The changes whose units have been unwell for long enough to tell people. */
   readonly unwell?: readonly OngoingIncident[]
+  readonly contact?: NodeContact
   /** True while the request for approval of a change should wait for its trial. */
   readonly awaitsTrial?: (changeId: string) => boolean
   /** True if the notice still has to be sent. Other notices are not built. */

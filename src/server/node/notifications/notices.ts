@@ -5,7 +5,7 @@ import type { Steps } from '../../../base/steps.js'
 import { ofChange } from './events/changes.js'
 import { ofConversation, type Conversations } from './events/conversation.js'
 import { ofIncident } from './events/incidents.js'
-import { ofUnhealthyNode } from './events/nodes.js'
+import { ofSilentNodes, ofUnhealthyNode } from './events/nodes.js'
 import { ofPause, ofStages } from './events/rollouts.js'
 import { ofMissingRecovery, ofMissingReports, ofUnwellUnits } from './events/units.js'
 import { scannedMax } from './limits.js'
@@ -30,6 +30,7 @@ export function* noticesIn(scan: Scan): Steps<readonly Notice[]> {
   for (const one of scan.unwell ?? []) found.push(yield* inSteps(scan, one, [ofUnwellUnits]))
   for (const changeId of changeIdsIn(scan)) found.push(yield* inSteps(scan, changeId, [ofReview]))
   for (const episode of reads.healing().episodes) found.push(ofUnhealthyNode(scan, episode))
+  found.push(ofSilentNodes(scan))
   for (const change of yield* paced(() => reads.live())) {
     found.push(yield* inSteps(scan, change, [ofStages]))
   }

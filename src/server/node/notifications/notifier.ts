@@ -25,7 +25,7 @@ import { Delivery } from './delivery.js'
 import { Conversations } from './events/conversation.js'
 import { overdueChanges, untoldOf } from './events/units.js'
 import { expiryNoticeMsMax, noticesWaitingMax, touchedMax, unwellPatienceMs } from './limits.js'
-import type { Notice, NoticeType } from './notice.js'
+import type { NodeContact, Notice, NoticeType } from './notice.js'
 import { noticesIn } from './notices.js'
 import { TrialWaits } from './trial-waits.js'
 
@@ -50,6 +50,7 @@ export interface NotifierOptions {
     readonly ongoing: readonly OngoingIncident[]
     unwellForMs(changeId: string): number
   }
+  readonly contact: () => NodeContact
   readonly isBeingTried: (changeId: string) => boolean
   readonly timeSlices: TimeSlices
   readonly clock: Clock
@@ -218,6 +219,7 @@ export class Notifier {
       nowMs,
       adoptions,
       unwell,
+      contact: this.#options.contact(),
       others: new Set(changeIds),
       conversations: this.#conversations,
       awaitsTrial: (changeId: string) => this.#trialWaits.holds(changeId),

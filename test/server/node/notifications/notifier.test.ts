@@ -16,7 +16,7 @@ import {
 } from '../../../../src/server/node/notifications/notifier.js'
 import { reportsPatienceMs } from '../../../../src/server/node/notifications/limits.js'
 import { bodyOf } from '../../../../src/server/node/notifications/formats/formats.js'
-import type { NoticeType } from '../../../../src/server/node/notifications/notice.js'
+import type { NodeContact, NoticeType } from '../../../../src/server/node/notifications/notice.js'
 import { noUnits } from '../../../../src/server/api/reports/index.js'
 import { IncidentScene } from '../../../support/incident-scene.js'
 import { noticeSources } from '../../../../src/server/start/notice-sources.js'
@@ -59,6 +59,7 @@ class Told {
   readonly notifier: Notifier
   role = 'leader'
   term = 1
+  silent: NodeContact['silent'] = []
   /** How many notices each read has made. */
   readonly made: number[] = []
   #listener: AppliedListener = () => undefined
@@ -109,6 +110,11 @@ class Told {
     this.notifier = new Notifier({
       timeSlices,
       incidents,
+      contact: () => ({
+        silent: this.silent,
+        voters: ['node-1', 'node-2', 'node-3'],
+        configurationIndex: 0,
+      }),
       isBeingTried: () => true,
       adoption: () =>
         Promise.resolve(adoption(0, [], { waitsFor: 'the watched metric lag has no data' })),
@@ -342,6 +348,23 @@ await t.test('what nobody acts on, and approvals that are wanted, come by time',
   await told.until(() => told.facts?.taken === 2)
   t.match(hook.received[1]?.body, { type: 'incident.open', data: { changeId } })
   t.notMatch(JSON.stringify(hook.received), /secret value/)
+  await told.notifier.stop()
+  hook.close()
+})
+
+await t.test('a dead node is told once without an autopilot, and a restart never', async (t) => {
+  const hook = await receiver((_, response) => ok(response))
+  const told = new Told(new HealingHarness({ autopilot: null }), hook)
+  told.silent = [{ node: 'node-2', since: told.clock.wallMs() }]
+  await told.until(() => told.clock.nowMs > 15 * second)
+  told.silent = [{ node: 'node-3', since: told.clock.wallMs() }]
+  await told.until(() => told.clock.nowMs > 2 * minute, second)
+  t.equal(hook.received.length, 1)
+  t.match(hook.received[0]?.body, {
+    type: 'node.down',
+    text: 'One more failure stops all changes',
+    data: { node: 'node-3', canLose: 0 },
+  })
   await told.notifier.stop()
   hook.close()
 })

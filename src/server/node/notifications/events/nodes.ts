@@ -1,4 +1,7 @@
 import type { HealingView } from '../../../../domain/queries/index.js'
+import { counted } from '../../../../base/wording.js'
+import { spareVoters } from '../../../../domain/wording/review/index.js'
+import { silencePatienceMs } from '../limits.js'
 import { nodeNotice, type Notice, type NoticeScan, type NoticeType } from '../notice.js'
 
 /** Reports only the autopilot's actions, not those of operators. */
@@ -24,4 +27,28 @@ export function ofUnhealthyNode(
   if (released === undefined) return isolated
   const again = `The node ${node} serves clients again. It was isolated because of ${why}.`
   return [...isolated, ...noticeFor('node.released', released, again)]
+}
+
+/** The nodes date a silence a little differently, so a notice's id has that time only roughly. */
+const sameSilenceMs = 5 * 60 * 1000
+
+/** It needs no autopilot. An isolated node is left out: that was told, or people did it for maintenance. */
+export function ofSilentNodes(scan: NoticeScan): readonly Notice[] {
+  const { contact, reads, nowMs } = scan
+  if (contact === undefined) return []
+  const { silent, voters, configurationIndex: index } = contact
+  const up = voters.filter((id) => silent.every(({ node }) => node !== id))
+  const canLose = spareVoters(up.length, voters.length)
+  const left =
+    canLose === 0
+      ? 'One more failure stops all changes.'
+      : `The cluster can lose ${counted(canLose, 'more node')}.`
+  return silent.flatMap(({ node, since }) => {
+    const at = since + silencePatienceMs
+    if (nowMs < at || reads.isolated().includes(node)) return []
+    const key = `${node}-${Math.floor(since / sameSilenceMs)}`
+    const sentence = [`The node ${node} is down or cut off. ${left} Run "countersign status".`]
+    const event = { type: 'node.down', index, at, key } as const
+    return nodeNotice(scan, event, { sentence, data: { node, canLose } })
+  })
 }
