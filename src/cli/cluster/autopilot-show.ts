@@ -78,13 +78,13 @@ const blockedText = {
 } as const
 
 function autopilotLines(healing: HealingView, style: Style): readonly string[] {
-  const { autopilot, isAutomationOn, standbys } = healing
+  const { autopilot, isAutomationOn, standbys, voters } = healing
   if (autopilot === undefined) return [`autopilot: ${style.yellow('not set')}`]
   const { document, changeId } = autopilot
   const state = isAutomationOn ? style.green('on') : style.yellow('off (all automation is off)')
   const lines = document.by.map(({ count, group }) => `${count} of ${escapeLine(group)}`)
   const ready = standbys.length === 0 ? style.yellow('none') : standbys.map(escapeLine).join(', ')
-  const others = document.standby.filter((id) => !standbys.includes(id))
+  const others = document.standby.filter((id) => !standbys.includes(id) && !voters.includes(id))
   return flatLines([
     `autopilot: ${state}, set by change ${shortId(changeId)}`,
     `must agree: ${lines.join(', or ')}`,

@@ -3,7 +3,7 @@ import { featureLevelMax } from '../../core/approval/index.js'
 import { raiseCommand } from '../../domain/wording/documents/index.js'
 
 const gain =
-  '`propose --safe-defaults`; security: an emergency is ratified by the rules of its paths, a replaced secret stays replaced, and a promotion looks at its source'
+  '`propose --safe-defaults`; the autopilot uses any learner as a standby; security: an emergency is ratified by the rules of its paths, a replaced secret stays replaced, and a promotion looks at its source'
 
 export const raiseOffer = {
   to: featureLevelMax,

@@ -45,6 +45,7 @@ import { recordWhole } from './record-whole-at-16.js'
 import { applyLine, bytesOf, genesisOf, linesOf, replayed, textOf } from './recorded-logs.js'
 import { recordFoundedWithLogin, recordLogin } from './record-login-at-18.js'
 import { recordLevelEighteen, recordPrivateAtEighteen } from './record-level-18.js'
+import { recordStandbys } from './record-standbys-at-19.js'
 import { recordReporters } from './record-reporters-at-19.js'
 import { recordLevelSeventeen } from './record-level-17.js'
 import { recordFoundedAtSeventeen } from './record-founded-at-17.js'
@@ -101,6 +102,7 @@ const logs = {
   'usual-at-19': recordUsual,
   'imports-at-19': recordImports,
   'reporters-at-19': recordReporters,
+  'standbys-at-19': recordStandbys,
 } as const
 
 for (const [name, record] of Object.entries(logs)) {

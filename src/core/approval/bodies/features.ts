@@ -175,6 +175,8 @@ export const features = {
   impliedReporters: 19,
   /** A change from another cluster leaves out excepted paths and waits for local secrets. Its authors are known by their ids. */
   wholeImports: 19,
+  /** Every learner is a standby, and the autopilot's list only says which come first. */
+  unlistedStandbys: 19,
 } as const
 
 type Feature = keyof typeof features

@@ -27,7 +27,7 @@ import type { Duration, Id, NodeAction } from '../types.js'
 
 /** What detectors may do about unhealthy nodes, at `/sys/cluster/autopilot`. */
 export interface Autopilot {
-  /** Learners that may replace a dead voter, in order of preference. */
+  /** The learners that are preferred to replace a dead voter, in order. Below feature level 19, no other does. */
   readonly standby: readonly Id[]
   /** How long a voter must be silent before it is replaced. */
   readonly after: Duration

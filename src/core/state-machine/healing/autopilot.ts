@@ -1,4 +1,5 @@
 /** Reads the autopilot's documents (what detectors may do about unhealthy nodes), and tracks which actions worked. */
+import { hasFeature } from '../../approval/bodies/features.js'
 import {
   autopilotPath,
   isolatedPath,
@@ -8,6 +9,7 @@ import {
 } from '../../approval/documents/autopilot.js'
 import { asDocument } from '../../approval/documents/stored.js'
 import { durationMs, later } from '../../approval/forms/duration.js'
+import { sortedIds } from '../../approval/governed.js'
 import type { Hex16, Hex32, Id, Op, Outcome, Revision } from '../../approval/types.js'
 import type { ApplyContext } from '../apply-context.js'
 import type { Grant } from '../events.js'
@@ -70,7 +72,7 @@ export function replacementsDue(state: State): readonly number[] {
   })
 }
 
-/** Returns the learners that can replace a voter now, in the order of the document. Each is used once. */
+/** Returns the learners that can replace a voter now: those of the document first, then by id. Each is used once. */
 export function availableStandbys(
   state: State,
   { document, since }: AutopilotInForce,
@@ -81,7 +83,10 @@ export function availableStandbys(
       standby !== undefined && index > since ? [standby] : [],
     ),
   )
-  return document.standby.filter(
+  const unlisted = hasFeature(state.governance, 'unlistedStandbys')
+    ? sortedIds([...state.governance.nodes()].map(({ id }) => id))
+    : []
+  return [...new Set([...document.standby, ...unlisted])].filter(
     (id) => state.governance.node(id)?.role === 'learner' && !isolated.has(id) && !used.has(id),
   )
 }

@@ -133,6 +133,24 @@ await t.test('each standby is used once', async (t) => {
   t.same(harness.machine.reads.healing().standbys, ['standby-1'], 'until people say so again')
 })
 
+await t.test('every learner stands by, the listed ones first, and so does the next', async (t) => {
+  const listed = { ...autopilot, standby: ['standby-2'] }
+  const harness = new HealingHarness({ level: 19, autopilot: listed })
+  const replace = (dead: string, standby: string): string => {
+    harness.agree('isolate', dead)
+    harness.tick(10 * minute)
+    return outcome(harness.agree('replace', dead, { standby }))
+  }
+  t.same(harness.machine.reads.healing().standbys, ['standby-2', 'standby-1'])
+  t.equal(replace('node-3', 'node-2'), 'TRANSITION_NOT_ALLOWED', 'a voter is no standby')
+  t.equal(replace('node-3', 'standby-2'), 'accepted')
+  t.equal(replace('standby-2', 'standby-1'), 'accepted')
+  const next = json(nodeAt('next', 7203, { role: 'learner' }))
+  harness.carry({ by: 'alice', set: { '/sys/nodes/next': next } }, quorum)
+  t.equal(replace('standby-1', 'next'), 'accepted')
+  t.same(harness.voters.toSorted(), ['next', 'node-1', 'node-2'])
+})
+
 await t.test('a node that was only slow is not replaced', async (t) => {
   const harness = new HealingHarness()
   harness.agree('isolate', 'node-3', { symptoms: ['slow-disk'], away: [] })
