@@ -111,7 +111,10 @@ const operating: CommandRows = {
       },
       replace: {
         summary: 'propose to replace a node with a new one, in one change',
-        examples: ['node replace node-2 --as alice --with node-6 --peer 10.0.0.16:7100'],
+        examples: [
+          'node replace node-2 --as alice --with node-6',
+          'node replace node-2 --as alice --with node-6 --peer 10.0.0.16:7100',
+        ],
         load: () => import('./nodes/node-replace.js'),
       },
       move: {

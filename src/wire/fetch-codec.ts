@@ -64,6 +64,8 @@ const query = oneOf(() => peer.FetchRequest, 'wanted', 'The request', {
   ),
   /** Evidence for the audit tree with `size` leaves. */
   tree: message(() => peer.TreeQuestion, { size: uint64 }, 'tree'),
+  /** The settings that a new member takes over. */
+  settings: message(() => peer.SettingsQuestion, {}, 'settings'),
 })
 
 export type FetchQuery = ValueOf<typeof query>

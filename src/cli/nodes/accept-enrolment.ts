@@ -130,7 +130,10 @@ export async function installEnrolment(
     jsonText(
       isFounder
         ? nodeFile(request.place, request.listen)
-        : joiningNodeFile({ ...request, members }, self),
+        : joiningNodeFile(
+            { ...request, members, ...(enrolment.restored && { dataLater: true }) },
+            self,
+          ),
     ),
   )
 

@@ -3,17 +3,13 @@
  * changes of nodes, and refuses one that also writes people.
  */
 import { openStates } from '../../core/approval/index.js'
-import { CountersignError } from '../../base/errors.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
 import type { StatusView } from '../../client/api/index.js'
 import { findLeftKeys, opsToEnd, type LeftKeys } from '../../tasks/provisioning/index.js'
-import { proposeOps } from '../changes/propose-change.js'
-import { failureJson, type Output } from '../output.js'
 import type { Session } from '../session.js'
-import { approveAllLine } from '../standing/renew.js'
-import { escapeLine } from '../terminal-text.js'
 import { askEveryNode } from './ask-every-node.js'
+import { proposeAside, type Companion } from './companions.js'
 
 interface Removal {
   readonly node: string
@@ -51,36 +47,24 @@ export async function endLeftKeys(
     return newest?.changeId
   }
   const services = left.services.filter(({ id }) => keys.some(({ person }) => person === id))
-  // Scripts read the id of the removal from stdout.
-  const result: Output['result'] = (_value, lines) => output.note(lines())
-  const [proposed] = await proposeOps(
-    { ...session, output: { ...output, result } },
-    {
-      ops: opsToEnd({ keys, services }),
-      title: `End the analyser and detector keys of ${removal?.node ?? 'removed nodes'}`,
-      reason: undefined,
-      dependsOn: removal === undefined ? [] : [removal.changeId],
-    },
-  )
-  return proposed?.changeId
+  return proposeAside(session, {
+    ops: opsToEnd({ keys, services }),
+    title: `End the analyser and detector keys of ${removal?.node ?? 'removed nodes'}`,
+    reason: undefined,
+    dependsOn: removal === undefined ? [] : [removal.changeId],
+  })
 }
 
-/** Returns its part of the JSON. The removal has been proposed already, so no failure here may make its command fail. */
-export async function endKeysWith(session: Session, removal: Removal): Promise<object> {
-  const { output, dirOption } = session
-  try {
-    output.note('')
-    const changeId = await endLeftKeys(session, removal)
-    if (changeId === undefined) return {}
-    output.note(approveAllLine(session, [removal.changeId, changeId]))
-    return { keys: { changeId } }
-  } catch (thrown) {
-    const error = CountersignError.from(thrown)
-    output.note(
-      `The end of the keys of ${removal.node} was not proposed: ${escapeLine(error.message)}`,
-      `Somebody who may change people can run: countersign node remove ${removal.node}${dirOption}`,
-    )
-    return { keys: { error: failureJson(error) } }
+/** The end of the keys, as a change that goes with the removal. */
+export function endKeysWith(session: Session, node: string): Companion {
+  return {
+    field: 'keys',
+    propose(changeId) {
+      session.output.note('')
+      return endLeftKeys(session, { node, changeId })
+    },
+    subject: `The end of the keys of ${node}`,
+    otherwise: `Somebody who may change people can run: countersign node remove ${node}${session.dirOption}`,
   }
 }
 

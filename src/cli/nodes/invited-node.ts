@@ -1,33 +1,52 @@
-/** What follows the proposal of an invited node: its certificate goes to the mailboxes, and its services are proposed. */
-import { openStates } from '../../core/approval/index.js'
-import { badInput } from '../../base/failures.js'
-import type { ProposedOp } from '../../client/api/index.js'
+/** Invites a node, finds its request in the mailboxes, and leaves its certificate there. */
+import { exists } from '../../base/durable-files.js'
+import { badInput, failure } from '../../base/failures.js'
 import {
   analyserOf,
   decodeKeyRequest,
   decodeNodeRequest,
   detectorOf,
-  detectorsGroup,
   enrolmentFileOf,
-  keyDocument,
   readEnrolment,
   refuseOtherCluster,
   type KeyRequest,
   type NodeRequest,
+  type ServiceRequests,
 } from '../../tasks/provisioning/index.js'
 import type { Json } from '../../core/signing/index.js'
-import { withMember } from '../../tasks/people/index.js'
-import { proposeOps } from '../changes/propose-change.js'
-import { readGovernance, putKey, putPerson } from '../../client/changes/governed-documents.js'
+import { invitationIdOf, signedTermsOf } from '../../client/api/invitations/index.js'
+import { arrives } from '../people/await-request.js'
 import { findInvited, type RequestChoice } from '../people/invited.js'
+import { makeInvitation } from '../people/make-invitation.js'
 import type { Session } from '../session.js'
-import type { TextOptions } from '../shared-options.js'
 import { askEach } from './ask-every-node.js'
 
-export interface InvitedNode {
+export interface InvitedNode extends ServiceRequests {
   readonly request: NodeRequest
-  readonly analyser: KeyRequest
-  readonly detector: KeyRequest
+}
+
+/** Prints an invitation, and waits for the request that `join` makes with it. */
+export async function inviteNode(
+  session: Session,
+  id: string,
+  authorityKeyFile: string,
+): Promise<InvitedNode | undefined> {
+  // Nobody should set up a machine for a request that cannot be answered.
+  if (!(await exists(authorityKeyFile))) {
+    throw badInput(
+      `The CA's private key is not at ${authorityKeyFile}.`,
+      'Name it with --ca-key. It signs the certificate of the new node.',
+    )
+  }
+  const invitation = await makeInvitation(session, undefined, { node: id, for: '1d' })
+  if (!(await arrives(session, invitation))) {
+    throw failure(
+      'CANCELLED',
+      'Stopped waiting. The invitation stays valid.',
+      'Run the same command again once `join` shows its fingerprint.',
+    )
+  }
+  return findInvitedNode(session, id, { invitationId: invitationIdOf(signedTermsOf(invitation)) })
 }
 
 export async function findInvitedNode(
@@ -55,12 +74,7 @@ export async function findInvitedNode(
   }
 }
 
-export async function completeInvitedNode(
-  session: Session,
-  node: InvitedNode,
-  options: TextOptions,
-): Promise<void> {
-  const { id } = node.request.place
+export async function leaveCertificate(session: Session, id: string): Promise<void> {
   const client = await session.client()
   const { certificate } = await readEnrolment(enrolmentFileOf(session.directory, id))
   const how = { deadlineMs: session.eachNodeMs }
@@ -68,35 +82,4 @@ export async function completeInvitedNode(
   if (left.every(({ error }) => error !== undefined)) {
     session.output.warn(`no node took the certificate. Run \`countersign node add ${id}\` again.`)
   }
-  await proposeServices(session, node, options)
-}
-
-/** People and nodes are different kinds of change, so the services need a change of their own. */
-async function proposeServices(
-  session: Session,
-  { request, analyser, detector }: InvitedNode,
-  { reason }: TextOptions,
-): Promise<void> {
-  const { id } = request.place
-  const client = await session.client()
-  const { genesis } = await session.cluster()
-  const prefix = `/sys/keys/${detector.keyId}`
-  const { value: open } = await client.listChanges({ states: openStates, prefix, limit: 1 })
-  const { governed } = await readGovernance(client, genesis)
-  if (open.length > 0 || [analyser, detector].some(({ person }) => governed.person(person))) return
-  session.output.note(
-    '',
-    `A second change registers the keys with which ${id} signs risk reports and reports harm.`,
-  )
-  await proposeOps(session, async () => {
-    const group = (await readGovernance(client, genesis)).governed.group(detectorsGroup)
-    const service = { kind: 'service', status: 'active' } as const
-    const ops: ProposedOp[] = [
-      putPerson({ ...service, id: analyser.person, displayName: analyser.person }),
-      putPerson({ ...service, id: detector.person, displayName: detector.person, node: id }),
-      ...[analyser, detector].map((key) => putKey(keyDocument(key))),
-      ...(group === undefined ? [] : [withMember(group, detector.person)]),
-    ]
-    return { ops, title: `Add the analyser and the detector of ${id}`, reason }
-  })
 }

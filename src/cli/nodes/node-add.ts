@@ -8,7 +8,7 @@ export function define(command: Command, open: OpenSession): void {
   )
     .addHelpText(
       'after',
-      '\nIssues the certificate of the node, then proposes the node. With --peer, it also\ncreates its keys and its folder on this computer.\nIf it is interrupted, run it again to continue.\nTo promote a learner, run the same command without --learner.',
+      '\nPrints a line to run on the new machine, waits for its request, and proposes the node.\nWith --peer, it creates its keys and its folder on this computer instead.\nIf it is interrupted, run it again to continue.\nTo promote a learner, run the same command without --learner.',
     )
     .action(async (id: string, options: NewNodeOptions) => {
       await proposeNewNode(open(), id, options)

@@ -1,8 +1,10 @@
-/** The steps of `node add` and `node replace`: create the node's files, propose one change, print what to do next. */
+/** The steps of `node add` and `node replace`: get the node's request or create its files, propose it, print what to do next. */
 import { readFile } from 'node:fs/promises'
 import type { Command } from 'commander'
 import { isAddress, isId, type GenesisNode } from '../../core/approval/index.js'
 import { splitAddress } from '../../base/address.js'
+import { invariant } from '../../base/invariant.js'
+import { pushAll } from '../../base/lists.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { decodeLeniently } from '../../base/text.js'
 import {
@@ -28,6 +30,7 @@ import {
   enrolmentFileOf,
   hostPort,
   readNodeRequest,
+  readServiceRequests,
   requestCode,
   requestLine,
   serviceSteps,
@@ -36,6 +39,7 @@ import {
 } from '../../tasks/provisioning/index.js'
 import { proposeOps } from '../changes/propose-change.js'
 import { replaceFile } from '../../base/replace-file.js'
+import { canConfirm } from '../people/await-request.js'
 import { codeOption, type RequestChoice } from '../people/invited.js'
 import type { Session } from '../session.js'
 import {
@@ -45,8 +49,12 @@ import {
   type TextOptions,
 } from '../shared-options.js'
 import type { Output } from '../output.js'
+import { approveAllLine } from '../standing/renew.js'
+import { proposeCompanions, type Companion } from './companions.js'
 import { endKeysWith } from './end-keys.js'
-import { completeInvitedNode, findInvitedNode, type InvitedNode } from './invited-node.js'
+import { findInvitedNode, inviteNode, leaveCertificate, type InvitedNode } from './invited-node.js'
+import { proposeServices, type NodeServices } from './node-services.js'
+import { autopilotFor } from './standby.js'
 import path from 'node:path'
 
 export interface NewNodeOptions extends TextOptions, RequestChoice {
@@ -71,7 +79,7 @@ export function addNewNodeOptions(command: Command): Command {
     .option('--status-port <port>', 'port for status and the web page (default: peer port + 200)')
     .option('--place <folder>', 'write its folder here (default: <dir>/nodes/<id>)')
     .option('--owner <text>', 'who operates it (default: the person who proposes)')
-    .option('--learner', 'add it as a learner: it replicates, but does not vote or attest time')
+    .option('--learner', 'add it as a standby: it replicates, but does not vote or attest time')
     .option(...listenOption)
     .option(...alsoNameOption)
     .option('--ca-key <file>', "the CA's private key (default: <dir>/ca.key.pem)")
@@ -85,12 +93,21 @@ export async function proposeNewNode(
   options: NewNodeOptions,
   instead?: string,
 ): Promise<void> {
-  const invited = await invitedNodeFor(session, id, options)
-  const nodeRequest = invited?.request ?? (await readRequestFile(session, id, options))
-  const place = nodeRequest?.place ?? placeOf(id, options)
   const { person } = await session.signer()
   const cluster = await session.cluster()
   const client = await session.client()
+  const known = (await readNodes(client)).find((node) => node.id === id)
+  const isNew = known === undefined && isId(id) && (await openChangeOf(client, id)) === undefined
+  const invited = await invitedNodeFor(session, id, options, isNew)
+  const isPromotion = known?.role === 'learner' && options.learner === undefined
+  // For a request that still waits, `node add` also issues the certificate again.
+  if (isPromotion && leavesPlaceOpen(options) && (invited === undefined || instead !== undefined)) {
+    await promote(session, known, options, instead)
+    return
+  }
+  const nodeRequest = invited?.request ?? (await readRequestFile(session, id, options))
+  const place = nodeRequest?.place ?? placeOf(id, options)
+  // The wait for a request may have taken hours.
   const members = await readNodes(client)
   const present = members.find((node) => node.id === id)
   if (
@@ -112,7 +129,7 @@ export async function proposeNewNode(
     cluster,
     owner: options.owner ?? person,
     role,
-    authorityKeyFile: session.resolve(options.caKey ?? defaultCaKeyFile(session.directory)),
+    authorityKeyFile: authorityKeyFileOf(session, options),
     alsoNames: options.alsoName ?? [],
     members: members.filter((node) => node.id !== id && node.id !== instead),
   } as const
@@ -146,49 +163,112 @@ export async function proposeNewNode(
     nodeRequest === null
       ? { node: id, folder, configuration: path.join(folder, 'node.json') }
       : { node: id, folder: '', configuration: '', enrolment, nodeCode: requestCode(nodeRequest) }
+  const changeIds: string[] = []
+  const { reason } = options
   if (present !== undefined && isSame(present, document)) {
     reportNothingToPropose(session, material, `${id} is already a member.`)
   } else {
-    await proposeNodes(session, options, {
+    const companions: Companion[] = instead === undefined ? [] : [endKeysWith(session, instead)]
+    const isSuccessor = instead !== undefined && nodeRequest === null
+    if (isSuccessor) companions.push(servicesIn(session, folder, { id, person, reason }))
+    if (invited !== undefined && role === 'learner') companions.push(autopilotFor(session, id))
+    const proposed = await submitNodes(session, options, {
       about: id,
-      ops: [
-        putDocument(nodePath(id), document),
-        ...(instead === undefined ? [] : [{ action: 'delete', path: nodePath(instead) } as const]),
-      ],
+      ops: opsToPut(document, instead),
       title: titleFor(id, role, instead),
-      ...definedFields({ leaving: instead }),
-      next:
-        invited !== undefined
-          ? [`When the change is active, \`join\` starts ${id} by itself.`]
-          : nodeRequest === null
-            ? stepsWithFolder(id, person, folder)
-            : stepsWithEnrolment(enrolment),
+      companions,
       json: material,
     })
-  }
-  if (instead !== undefined && present === undefined) {
+    pushAll(changeIds, proposed)
     session.output.note(
-      `When the change is active, stop ${instead}. Then update cluster.json: countersign node remove ${instead}`,
+      invited !== undefined
+        ? [`When the change is active, \`join\` starts ${id} by itself.`]
+        : nodeRequest === null
+          ? [
+              ...stepsWithFolder(id, folder),
+              ...(isSuccessor ? [] : serviceSteps(id, person, folder)),
+            ]
+          : stepsWithEnrolment(enrolment),
     )
   }
-  if (invited !== undefined) await completeInvitedNode(session, invited, options)
+  if (instead !== undefined && present === undefined) session.output.note(stopLine(instead))
+  if (invited !== undefined) {
+    await leaveCertificate(session, id)
+    const changeId = await proposeServices(session, { ...invited, id, reason, isAside: false })
+    if (changeId !== undefined) changeIds.push(changeId)
+  }
+  askForApprovals(session, changeIds)
 }
 
-/** Returns the request that `join` has handed in, unless the options name a file or an address. */
+const stopLine = (id: string): string => `When the change is active, stop ${id} if it still runs.`
+
+function opsToPut(node: GenesisNode, instead: string | undefined): readonly ProposedOp[] {
+  return [
+    putDocument(nodePath(node.id), node),
+    ...(instead === undefined ? [] : [{ action: 'delete', path: nodePath(instead) } as const]),
+  ]
+}
+
+function authorityKeyFileOf(session: Session, { caKey }: NewNodeOptions): string {
+  return session.resolve(caKey ?? defaultCaKeyFile(session.directory))
+}
+
+function servicesIn(
+  session: Session,
+  folder: string,
+  { person, ...about }: Pick<NodeServices, 'id' | 'reason'> & { readonly person: string },
+): Companion {
+  return {
+    field: 'services',
+    propose: async () =>
+      proposeServices(session, { ...(await readServiceRequests(folder)), ...about, isAside: true }),
+    subject: `The registration of the keys of ${about.id}`,
+    otherwise: serviceSteps(about.id, person, folder).join('\n'),
+  }
+}
+
+/** Lets a learner vote. It has its certificate and its keys already. */
+async function promote(
+  session: Session,
+  learner: GenesisNode,
+  options: TextOptions,
+  instead: string | undefined,
+): Promise<void> {
+  const { id } = learner
+  await proposeNodes(session, options, {
+    about: id,
+    ops: opsToPut({ ...learner, role: 'voter' }, instead),
+    title: titleFor(id, 'voter', instead),
+    companions: instead === undefined ? [] : [endKeysWith(session, instead)],
+    next: instead === undefined ? [] : [stopLine(instead)],
+    json: { node: id, folder: '', configuration: '' },
+  })
+}
+
+/** False if the options name a request's file or an address. */
+function leavesPlaceOpen(options: NewNodeOptions): boolean {
+  const { keyFile, peer, clientPort, statusPort, place, listen } = options
+  return [keyFile, peer, clientPort, statusPort, place, listen].every((one) => one === undefined)
+}
+
+/** Returns the request that `join` has handed in. If there is none for a new id, it invites the node and waits. */
 async function invitedNodeFor(
   session: Session,
   id: string,
   options: NewNodeOptions,
+  isNew: boolean,
 ): Promise<InvitedNode | undefined> {
-  const { keyFile, peer, clientPort, statusPort, place, listen, code } = options
-  if ([keyFile, peer, clientPort, statusPort, place, listen].some((given) => given !== undefined)) {
-    if (code === undefined) return undefined
+  if (!leavesPlaceOpen(options)) {
+    if (options.code === undefined) return undefined
     throw usage(
       'With --fingerprint, the request says where the node is.',
       'Leave out --key-file and the addresses.',
     )
   }
-  const invited = await findInvitedNode(session, id, options)
+  const mayInvite = isNew && options.invitationId === undefined && canConfirm(session)
+  const invited =
+    (await findInvitedNode(session, id, options)) ??
+    (mayInvite ? await inviteNode(session, id, authorityKeyFileOf(session, options)) : undefined)
   if (invited !== undefined) {
     session.output.note(
       requestLine(invited.request),
@@ -232,26 +312,23 @@ function stepsWithEnrolment(file: string): string[] {
   ]
 }
 
-function stepsWithFolder(id: string, person: string, folder: string): string[] {
+function stepsWithFolder(id: string, folder: string): string[] {
   return [
     `Folder of ${id}: ${folder}`,
     'It has the private keys of the node: anybody who keeps a copy can act as that node.',
-    'Next, in any order:',
+    'Next:',
+    '  Approve it:   countersign approve <change>    (each approver)',
     `  Start it:     countersign node --config ${path.join(folder, 'node.json')}`,
     '                (move the folder to its machine first)',
-    '  Approve it:   countersign approve <change>    (each approver)',
     'The node catches up before it votes. Watch it with `countersign status`.',
-    ...serviceSteps(id, person, folder),
   ]
 }
 
 interface NodeProposal {
   readonly about: string
-  /** The node that the change removes. */
-  readonly leaving?: string
+  readonly companions?: readonly Companion[]
   readonly ops: readonly ProposedOp[]
   readonly title: string
-  readonly next: readonly string[]
   readonly json: object
 }
 
@@ -259,12 +336,28 @@ interface NodeProposal {
 export async function proposeNodes(
   session: Session,
   options: TextOptions,
-  proposal: NodeProposal,
+  proposal: NodeProposal & { readonly next: readonly string[] },
 ): Promise<void> {
+  const changeIds = await submitNodes(session, options, proposal)
+  session.output.note(proposal.next)
+  askForApprovals(session, changeIds)
+}
+
+/** A single change has said how to approve it. */
+function askForApprovals(session: Session, changeIds: readonly string[]): void {
+  if (changeIds.length > 1) session.output.note(approveAllLine(session, changeIds))
+}
+
+/** Returns the ids of the change and of its companions. */
+async function submitNodes(
+  session: Session,
+  options: TextOptions,
+  proposal: NodeProposal,
+): Promise<readonly string[]> {
   await session.signer() // Report a missing key first.
   const open = await openChangeOf(await session.client(), proposal.about)
   const { output } = session
-  // With --json there is only one line, which also has to name the change that ends the keys.
+  // With --json there is only one line, which also has to name the companions.
   let json: object = {}
   const result: Output['result'] = (value, lines) => {
     if (output.json) json = value
@@ -295,13 +388,10 @@ export async function proposeNodes(
     )
     changeId = proposed?.changeId
   }
-  const { leaving: node } = proposal
-  const keys =
-    node === undefined || changeId === undefined
-      ? {}
-      : await endKeysWith(session, { node, changeId })
-  if (output.json) output.result({ ...json, ...keys }, () => [])
-  output.note(proposal.next)
+  invariant(changeId !== undefined, 'The change of a node has no id.')
+  const others = await proposeCompanions(session, changeId, proposal.companions ?? [])
+  if (output.json) output.result({ ...json, ...others.json }, () => [])
+  return [changeId, ...others.changeIds]
 }
 
 /** Reports that nothing had to be proposed. `--json` has the main fields of a proposal, with empty values. */
@@ -316,7 +406,7 @@ function placeOf(id: string, options: NewNodeOptions): NodeEndpoints {
   if (address === undefined) {
     throw usage(
       'The request of the node is missing.',
-      `Invite it: \`countersign invite --node ${id}\`. Or run \`countersign key new --node ${id}=HOST\` on its machine, and add --key-file <file>. To create its keys here, add --peer <host:port>.`,
+      `To invite a new node, run this in a terminal or add --yes. Or run \`countersign key new --node ${id}=HOST\` on its machine, and add --key-file <file>. To create its keys here, add --peer <host:port>.`,
     )
   }
   if (!isAddress(address)) {

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
 import { nodePath, readNodes, wasRemoved } from '../../client/changes/governed-documents.js'
-import { endLeftKeys } from './end-keys.js'
+import { endKeysWith, endLeftKeys } from './end-keys.js'
 import { dropClusterNode, proposeNodes, reportNothingToPropose } from './node-change.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
@@ -31,7 +31,7 @@ export function define(command: Command, open: OpenSession): void {
       }
       await proposeNodes(session, options, {
         about: id,
-        leaving: id,
+        companions: [endKeysWith(session, id)],
         ops: [{ action: 'delete', path: nodePath(id) }],
         title: `Remove the node ${id}`,
         next: [

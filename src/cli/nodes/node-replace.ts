@@ -12,11 +12,11 @@ export function define(command: Command, open: OpenSession): void {
   addNewNodeOptions(
     command
       .argument('<node>', 'the node to replace')
-      .requiredOption('--with <id>', 'id of the new node; it must never have been used before'),
+      .requiredOption('--with <id>', 'a standby, or an id that was never used before'),
   )
     .addHelpText(
       'after',
-      '\nFor a node that has lost its disk or its machine. The old node can be down.',
+      '\nFor a node that has lost its disk or its machine. The old node can be down.\nPrints a line to run on the new machine, waits for its request, and proposes all\nthat is needed. If the new node is a standby already, it only proposes.',
     )
     .action(async (old: string, options: Options) => {
       const session = open()

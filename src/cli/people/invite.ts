@@ -1,16 +1,11 @@
 import type { Command, Option } from 'commander'
 import { serviceScopeOf } from '../../core/approval/index.js'
-import { pause } from '../../base/backoff.js'
 import { exists } from '../../base/durable-files.js'
-import { errorTable } from '../../base/error-table.js'
-import { CountersignError } from '../../base/errors.js'
-import { failure, usage } from '../../base/failures.js'
+import { usage } from '../../base/failures.js'
 import {
   addCommand,
   invitationIdOf,
   signedTermsOf,
-  splitInvitation,
-  type MemberInvitation,
   type Terms,
 } from '../../client/api/invitations/index.js'
 import { defaultCaKeyFile } from '../../tasks/provisioning/index.js'
@@ -21,8 +16,8 @@ import { proposeRecipient } from '../sealing/invited-recipient.js'
 import type { Session } from '../session.js'
 import { addTextOptions, gather, type TextOptions } from '../shared-options.js'
 import { addPrefixes } from './add-prefixes.js'
+import { arrives, canConfirm } from './await-request.js'
 import { parsePrefixes } from './invited-prefixes.js'
-import { findInvited } from './invited.js'
 import { idTaken, invitedId, type InvitationOptions } from './invitation-subject.js'
 import { makeInvitation, showReaderLine } from './make-invitation.js'
 import { proposeNewKey } from './new-key.js'
@@ -36,8 +31,6 @@ interface Options extends TextOptions, InvitationOptions {
   readonly withdraw?: true
   readonly caKey?: string
 }
-
-const askEveryMs = 1000
 
 const proposers = {
   person: proposePerson,
@@ -151,51 +144,10 @@ async function addsToService(
 }
 
 async function canPropose(session: Session, { adds }: Terms, options: Options): Promise<boolean> {
-  const { environment, output } = session
-  const canConfirm = session.options.yes === true || (environment.stdinIsTerminal && !output.json)
-  if (!options.wait || !canConfirm) return false
+  if (!options.wait || !canConfirm(session)) return false
   if (adds !== 'node') return true
   if (await exists(session.resolve(options.caKey ?? defaultCaKeyFile(session.directory))))
     return true
-  output.note("The CA's key is not here. Only a person who has it can propose the node.")
+  session.output.note("The CA's key is not here. Only a person who has it can propose the node.")
   return false
-}
-
-/** Returns false if the user stops waiting. */
-async function arrives(session: Session, invitation: MemberInvitation): Promise<boolean> {
-  const parts = splitInvitation(invitation).map(signedTermsOf)
-  const ids = parts.map(({ id }) => id).join(' and ')
-  session.output.note(`Waiting for the request of ${ids}. You can leave with Ctrl-C.`)
-  const { stop, done } = session.abortOnInterrupt()
-  try {
-    while (!stop.signal.aborted) {
-      if (session.environment.wallMs() >= invitation.terms.notAfter) {
-        throw failure('EXPIRED', 'The invitation expired unused.', 'Make a new one.')
-      }
-      const requests = await Promise.all(
-        parts.map((terms) =>
-          findInvited(session, terms, {
-            invitationId: invitationIdOf(terms),
-            replaces: terms.replaces,
-          }),
-        ),
-      ).catch((thrown: unknown) => {
-        // An election must not end the wait.
-        if (!errorTable[CountersignError.from(thrown).code].retryable) throw thrown
-      })
-      const [first] = requests ?? []
-      if (first && (first.together ?? [first.terms]).map(({ id }) => id).join(' and ') !== ids) {
-        throw failure(
-          'INPUT_INVALID',
-          `The request of ${first.terms.id} is not for ${ids}. Somebody else may have the invitation. Nothing was proposed.`,
-          `Run \`countersign invite ${first.terms.id} --withdraw\`, and make a new one.`,
-        )
-      }
-      if (requests?.every((one) => one !== undefined) === true) return true
-      await pause(askEveryMs, stop.signal)
-    }
-    return false
-  } finally {
-    done()
-  }
 }

@@ -4,7 +4,12 @@ export { firstOf, linkedId, linkMark, markIn } from './linked-change.js'
 export type * from './types.js'
 export type * from './report-types.js'
 export type * from './documents/types.js'
-export type { IsolatedNode, LearnedAction } from './documents/autopilot.js'
+export {
+  autopilotPath,
+  type Autopilot,
+  type IsolatedNode,
+  type LearnedAction,
+} from './documents/autopilot.js'
 export type { FederatedCluster } from './documents/federation.js'
 export type { Freeze } from './documents/freeze.js'
 export { findWidenings, passedRestrictionsOf, registerAfter } from './access.js'

@@ -104,6 +104,8 @@ export interface ClusterNodeOptions extends UsualTripsOptions {
   /** Appends commands without checking them. Tests use this to simulate a dishonest leader. */
   readonly admitForged: boolean
   readonly configuration: Readonly<Record<string, unknown>>
+  /** Returns the settings that a new member takes over, with their secrets. */
+  readonly settings?: () => Promise<Uint8Array>
   /** Fault injection for the simulator. */
   readonly rare?: FaultPoint
   /** Called once when the node cannot continue. The process reports the error and exits. */

@@ -44,6 +44,7 @@ import {
   type UsualTrip,
   type StateStore,
 } from '../storage/index.js'
+import { offerSettings } from './inherited-settings.js'
 import { identityOf, peersOf, type NodeParts } from './parts.js'
 import type { StopOrder } from './stop-order.js'
 
@@ -129,6 +130,7 @@ export async function startEngine(
     limits: config.limits,
     admitForged: config.test.admitForged,
     configuration: shownConfiguration(config),
+    settings: () => offerSettings(config, process.env),
     ...peerRecords.options,
     failed: (thrown) => {
       if (thrown instanceof Diverged || thrown instanceof HistoryOverwritten) {

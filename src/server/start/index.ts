@@ -7,6 +7,7 @@ import { InvariantViolation } from '../../base/invariant.js'
 import { shrinkHeapAtRest } from '../../base/shrink-heap.js'
 import { applyV8Settings } from '../../base/v8-settings.js'
 import { workDone } from '../../base/work-done.js'
+import { inheritSettings, type Inheritance } from './inherited-settings.js'
 import { createLogger } from './log-output.js'
 import { composeSurvivor, composeTransfer, type SurvivorOptions } from './offline.js'
 import { composeNode } from './compose.js'
@@ -28,8 +29,12 @@ export async function runNode(configFile: string, { isBrief = false } = {}): Pro
 }
 
 async function run(configFile: string, isBrief: boolean): Promise<void> {
-  const config = await loadNodeConfig({ file: configFile, environment: process.env })
+  const sources = { file: configFile, environment: process.env }
+  const given = await loadNodeConfig(sources)
+  const inheritance = given.inherit ? await inheritSettings(configFile, given, process.env) : null
+  const config = inheritance?.kind === 'taken' ? await loadNodeConfig(sources) : given
   const { log, output } = createLogger(config, isBrief && process.stdout.isTTY)
+  if (inheritance !== null) logInheritance(log, inheritance)
   const stopSignal = stopRequested()
   const reloads = new Map<string, () => Promise<void>>()
   reloadOnHangUp(log, reloads)
@@ -71,6 +76,17 @@ async function run(configFile: string, isBrief: boolean): Promise<void> {
   }
   process.off('uncaughtException', end)
   await output.close()
+}
+
+function logInheritance(log: Logger, inheritance: Inheritance): void {
+  if (inheritance.kind === 'taken') {
+    log.info({ keys: inheritance.keys }, 'took over the settings of the other nodes')
+    return
+  }
+  log.warn(
+    { why: inheritance.why },
+    'the settings of the other nodes were not taken over: restart this node once it is a member',
+  )
 }
 
 /** Requests a leadership transfer, authenticated by the certificate of the node with this configuration. */

@@ -9,9 +9,9 @@ import { jsonBytes, decodeLeniently } from '../../base/text.js'
 import type { Json, Signer } from '../../core/signing/index.js'
 import type { ClusterDirectory } from '../../client/api/index.js'
 import { badInput } from '../../base/failures.js'
-import { Fields } from '../../domain/formats/index.js'
+import { Fields, readDocument } from '../../domain/formats/index.js'
 import { generateSigner } from '../../core/signing/key-file.js'
-import { makeKeyRequest } from './key-request.js'
+import { decodeKeyRequest, makeKeyRequest, type KeyRequest } from './key-request.js'
 import { authorityOf } from './authority.js'
 import { createFolder, exists, refuseExisting, writeFileSynced } from '../../base/durable-files.js'
 import { memberOf, writeEnrolment, type Member } from './enrolment.js'
@@ -97,6 +97,11 @@ const memberFile = 'member.json'
 const analyserRequestFile = 'analyser.key-request.json'
 const detectorRequestFile = 'detector.key-request.json'
 
+export interface ServiceRequests {
+  readonly analyser: KeyRequest
+  readonly detector: KeyRequest
+}
+
 export function analyserOf(nodeId: string): string {
   return `analyser-${nodeId}`
 }
@@ -118,6 +123,15 @@ export async function serviceRequests(
   ]
 }
 
+/** Reads the requests that `addedNode` has written into a node's folder. */
+export async function readServiceRequests(folder: string): Promise<ServiceRequests> {
+  const read = async (name: string): Promise<KeyRequest> => {
+    const file = path.join(folder, name)
+    return decodeKeyRequest(await readDocument(file), file)
+  }
+  return { analyser: await read(analyserRequestFile), detector: await read(detectorRequestFile) }
+}
+
 /** Returns the instructions for `person` to register both keys from the requests in `folder`. */
 export function serviceSteps(id: string, person: string, folder: string): string[] {
   return [
@@ -129,7 +143,9 @@ export function serviceSteps(id: string, person: string, folder: string): string
 }
 
 export function joiningNodeFile(
-  request: Pick<AddedNodeRequest, 'place' | 'listen'> & { readonly members: readonly Member[] },
+  request: Pick<AddedNodeRequest, 'place' | 'listen' | 'dataLater'> & {
+    readonly members: readonly Member[]
+  },
   self: GenesisNode,
 ): object {
   // The list includes the node itself, so that it can check that its key file is its own.
@@ -139,6 +155,8 @@ export function joiningNodeFile(
     join: true,
     incarnation: self.incarnation,
     members,
+    // The other nodes of a restore are as new as this one.
+    ...(request.dataLater === undefined && { inherit: true }),
   }
 }
 

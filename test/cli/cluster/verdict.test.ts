@@ -247,6 +247,6 @@ await t.test('a cluster that lacks some protection is never called healthy', asy
   }
   const heard = protectedBy({ a: chat, c: chat })
   t.match(shown(heard), 'The node b lacks settings that others have: webhooks (chat.example).')
-  const mended = { ...b, ...protectedBy({ b: chat }) }
-  t.equal(evaluate(heard, mended).state, 'healthy', 'the word of the node itself counts')
+  const fixed = { ...b, ...protectedBy({ b: chat }) }
+  t.equal(evaluate(heard, fixed).state, 'healthy', 'the word of the node itself counts')
 })

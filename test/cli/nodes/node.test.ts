@@ -93,7 +93,7 @@ await t.test('called again it goes on where it was', async (t) => {
   t.match(done.result, { state: 'ACTIVE', repeated: true })
 })
 
-await t.test('node replace: a fresh id, and the end of the old keys', async (t) => {
+await t.test('node replace: a fresh id, its keys, and the end of the old ones', async (t) => {
   const same = await json('node replace node-4 --with node-4 --peer 127.0.0.1:7105 --as alice')
   t.match(same.error, { code: 'USAGE' })
   const nobody = await json('node replace node-9 --with node-5 --peer 127.0.0.1:7105 --as alice')
@@ -104,6 +104,10 @@ await t.test('node replace: a fresh id, and the end of the old keys', async (t) 
   t.match(result, { state: 'OPEN', node: 'node-5' })
   await approved(result['changeId'])
   await approved((result['keys'] as { changeId: string }).changeId)
+  await approved((result['services'] as { changeId: string }).changeId)
+  t.match((await client.get('/sys/people/detector-node-5')).value.content, {
+    value: { status: 'active', node: 'node-5' },
+  })
   t.match((await client.get('/sys/people/detector-node-4')).value.content, {
     value: { status: 'removed' },
   })
@@ -127,6 +131,7 @@ await t.test('node remove, and the tidying up after it', async (t) => {
   t.match(result, { state: 'OPEN', node: 'node-5' })
   t.match((await json('node remove node-5 --as alice')).result, { repeated: true })
   await approved(result['changeId'])
+  await approved((result['keys'] as { changeId: string }).changeId)
   t.same(members(), ['node-1', 'node-2', 'node-3'])
   t.match((await json('node remove node-5')).result, { state: 'ACTIVE', node: 'node-5' })
   t.notOk((await nodesOfFile()).some(({ id }) => id === 'node-5'))
@@ -219,5 +224,22 @@ await t.test('a replacement ends no analyser key that a silent node may hold', a
   await approved(`${removal} ${keys}`)
   const { value } = await client.list('/sys/keys/')
   const revoked = documentsIn('key', value).filter(({ status }) => status === 'revoked')
-  t.same(revoked.map(({ person }) => person).sort(), ['detector-node-3', 'detector-node-4'])
+  t.same(revoked.map(({ person }) => person).sort(), [
+    'analyser-node-5',
+    'detector-node-3',
+    'detector-node-4',
+    'detector-node-5',
+  ])
+})
+
+await t.test('a standby replaces a node without a request or the key of the CA', async (t) => {
+  await approved(
+    (await json('node add spare --learner --peer 127.0.0.1:7108 --as alice')).result['changeId'],
+  )
+  const { result } = await json('node replace node-2 --with spare --as alice --ca-key none.pem')
+  await approved(result['changeId'])
+  t.same(
+    client.machine.membership().nodes.map(({ id, role }) => `${id} ${role}`),
+    ['node-1 voter', 'node-7 voter', 'spare voter'],
+  )
 })

@@ -197,7 +197,7 @@ function adviseOnOlderDisks(ids: readonly string[], voters: readonly string[]): 
   const others = voters.filter((id) => !ids.includes(id))
   if (others.length * 2 >= voters.length) {
     return ids.map((id) => {
-      const detail = `It has lost entries (MEMBER_SET_BACK). Replace it, then stop it: countersign node replace ${id} --with NEW-ID --peer HOST:PORT --as YOU`
+      const detail = `It has lost entries (MEMBER_SET_BACK). Replace it, then stop it: countersign node replace ${id} --with NEW-ID --as YOU`
       return reason('set-back', `${id} runs on an older copy of its disk.`, detail)
     })
   }

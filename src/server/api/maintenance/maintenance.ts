@@ -72,7 +72,7 @@ export class Maintenance {
   async #ask({ id, hello }: PeerLink, askNode: AskNode): Promise<void> {
     const { protection } = this.#options
     const isFresh = performance.now() - (this.#answeredAtMs.get(id) ?? -Infinity) < askEveryMs
-    // Somebody may be mending a difference, and waits for the verdict to show that.
+    // Somebody may be fixing a difference, and waits for the verdict to show that.
     if (!hello || (isFresh && !protection.differsFrom(id))) return
     const { nodeId, maintenance } = await askNode(hello.clientAddress)
     // A load balancer may have led to another node.

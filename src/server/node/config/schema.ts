@@ -282,6 +282,12 @@ const settings = {
     description:
       'Members that are not in the genesis file, so that a joining node can connect to them: a list of `{id, address, incarnation, nodeKey}`.',
   },
+  inherit: {
+    type: 'boolean',
+    default: false,
+    description:
+      'At its next start, the node [takes over the settings](docs/operating/install.md#settings-of-a-new-node) that most of `members` have alike. It writes them into this file, and removes this key. `countersign node add` writes it.',
+  },
   witnesses: {
     type: 'array',
     items: witnessSchema,

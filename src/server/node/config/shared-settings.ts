@@ -23,6 +23,7 @@ const ownKeys: readonly SettingKey[] = [
   'join',
   'incarnation',
   'members',
+  'inherit',
   'test.admitForged',
   'test.powerCut',
 ]

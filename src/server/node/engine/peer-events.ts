@@ -72,6 +72,11 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
     displaced: loop.fail,
     fetched: (peer, query) => {
       log.info({ peer, ...query }, 'a peer is fetching data')
+      if (query.kind === 'settings') {
+        // Without a leader, the transport also admits a node that has a certificate and was never approved.
+        const isMember = options.machine.membership().nodes.some(({ id }) => id === peer)
+        return answerFetch(query, { ...stored, settings: isMember ? options.settings : undefined })
+      }
       return engine.snapshots.counted(peer, query, answerFetch(query, stored))
     },
     removedBy: (peer) => {

@@ -43,6 +43,8 @@ interface FetchSources {
   readonly log: ServedLog
   /** Null while the audit log cannot be read. */
   readonly audit: ServedAuditLog | null
+  /** Absent if the asking peer may not have them. */
+  readonly settings?: (() => Promise<Uint8Array>) | undefined
 }
 
 export async function* answerFetch(
@@ -62,6 +64,10 @@ export async function* answerFetch(
     case 'leaves':
       if (sources.audit === null) throw gone('its audit log')
       yield* leafAnswers(sources.audit, query)
+      return
+    case 'settings':
+      if (sources.settings === undefined) throw gone('its settings')
+      yield { kind: 'part', part: await sources.settings() }
       return
     case 'tree':
       if (sources.audit === null) throw gone('its audit log')

@@ -113,8 +113,10 @@ await t.test(
       ['whoami'],
       ['status', '--check'],
       ['audit', 'replay'],
-    ])
-      t.match(await tried(...words, '--dir=erin'), { exit: 0 }, words.join(' '))
+    ]) {
+      const { exit, stdout } = await tried(...words, '--dir=erin')
+      t.equal(exit, 0, words.join(' '), { stdout })
+    }
     t.match(
       (await tried('get', '/prod/bank/limit')).stdout,
       /TOKEN_NEEDED.*This cluster is private/,

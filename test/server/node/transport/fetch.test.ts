@@ -55,6 +55,7 @@ await t.test('a snapshot, entries and a holding come as they were given', async 
       { kind: 'leavesProof', path: [new Uint8Array(32)] },
     ],
     tree: [{ kind: 'tree', tree: null }],
+    settings: [{ kind: 'part', part: payload }],
   }
   owner.seen.answers = ({ kind }) => of(given[kind])
   const wanted: readonly FetchQuery[] = [
@@ -63,6 +64,7 @@ await t.test('a snapshot, entries and a holding come as they were given', async 
     { kind: 'holding', index: logIndex(9), term: term(2) },
     { kind: 'leaves', from: 0, size: 1 },
     { kind: 'tree', size: 1 },
+    { kind: 'settings' },
   ]
   for (const each of wanted) {
     t.strictSame(await collect(asker.peers.fetch('node-1', each)), given[each.kind], each.kind)

@@ -18,7 +18,7 @@ export function ofUnhealthyNode(
     text: string,
   ) => nodeNotice(scan, { type, index, at, key: node }, { sentence: [text], data })
   if (action === 'replace') {
-    const text = `The node ${node} is down. ${standby ?? ''} has replaced it. Add a new standby.`
+    const text = `The node ${node} is down. ${standby ?? ''} has replaced it. Add a new standby with "countersign node add NEW-ID --learner".`
     return noticeFor('node.replaced', episode, text)
   }
   const why = symptoms.join(', ')
@@ -45,7 +45,7 @@ export function ofSilentNodes(scan: NoticeScan): readonly Notice[] {
       : `The cluster can lose ${counted(canLose, 'more node')}.`
   return silent.flatMap(({ node, since }) => {
     const at = since + silencePatienceMs
-    if (nowMs < at || reads.isolated().includes(node)) return []
+    if (nowMs < at || reads.healing().isolated.some((one) => one.node === node)) return []
     const key = `${node}-${Math.floor(since / sameSilenceMs)}`
     const sentence = [`The node ${node} is down or cut off. ${left} Run "countersign status".`]
     const event = { type: 'node.down', index, at, key } as const
