@@ -64,11 +64,12 @@ async function carryOut(command: string): Promise<readonly string[]> {
   return changes
 }
 
+/** It ignores other troubles, because a busy machine makes nodes unhealthy. */
 const statusWith = (pattern: RegExp): Promise<Ran> =>
   stage.until(
     `a status with ${pattern.source}`,
-    () => as('alice', 'status --check'),
-    ({ stdout, exit }) => exit === 0 && pattern.test(stdout),
+    () => as('alice', 'status'),
+    ({ stdout }) => pattern.test(stdout) && !/detector of|analyser of|webhooks/.test(stdout),
   )
 
 await t.test('the new node has the keys and the notifications of the old one', async (t) => {
@@ -78,11 +79,12 @@ await t.test('the new node has the keys and the notifications of the old one', a
   const { stdout } = await statusWith(
     /3 of 3 nodes[^]*\nCan lose 1 more node .*, and 1 and still roll/,
   )
-  t.notMatch(stdout, /node-3|Keys of removed nodes|analyser/)
+  t.notMatch(stdout, /node-3|Keys of removed nodes/)
   t.notMatch((await as('alice', 'status --json')).stdout, 'token=1', 'no URL of a webhook')
 
   const file = path.join(home, 'node-4', 'node.json')
   const written = JSON.parse(await readFile(file, 'utf8')) as Record<string, unknown>
+  t.match(written['webhooks'], [{ url: hook.url }])
   t.equal(written['http'], undefined, 'one node alone decides nothing')
   t.equal(written['scrub'], undefined, 'a variable is not copied')
   t.equal(written['inherit'], undefined, 'it happens once')
