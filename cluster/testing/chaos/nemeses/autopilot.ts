@@ -47,6 +47,10 @@ export const autopilot: Nemesis = {
           isolated.some((one) => one.node === node.id),
         )
         await until(strike, 'replaced', node.id, ({ voters }) => !voters.includes(node.id))
+        // If the standby died before this, the replacement would count as failed, and the autopilot would make no other.
+        await until(strike, 'replaced for good', node.id, ({ episodes }) =>
+          episodes.some((one) => one.node === node.id && one.outcome === 'worked'),
+        )
       }
       await governedChange(strike, 'node', 'remove', standby.at(-1) ?? '')
     } finally {
