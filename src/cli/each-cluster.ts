@@ -127,6 +127,8 @@ class SharedTerminal {
       })
     const name = escapeLine(cluster)
     return withMembers(environment, {
+      // The variable leads to one cluster. Each has its own remembered way.
+      variables: { ...environment.variables, COUNTERSIGN_VIA: '' },
       stdout: holding(environment.stdout),
       stderr: holding(environment.stderr),
       ask: (question, how) => asking(() => environment.ask(`${name}: ${question}`, how)),

@@ -65,7 +65,7 @@ const query = oneOf(() => peer.FetchRequest, 'wanted', 'The request', {
   /** Evidence for the audit tree with `size` leaves. */
   tree: message(() => peer.TreeQuestion, { size: uint64 }, 'tree'),
   /** The settings that a new member takes over. */
-  settings: message(() => peer.SettingsQuestion, {}, 'settings'),
+  settings: message(() => peer.SettingsQuestion, { signature: keptBytes }, 'settings'),
 })
 
 export type FetchQuery = ValueOf<typeof query>

@@ -22,7 +22,8 @@ import {
   type NodeConfig,
   type SettingKey,
 } from '../node/config/index.js'
-import { callerIdentityOf, createPeers } from '../node/index.js'
+import { readKeyFile } from '../../core/signing/key-file.js'
+import { callerIdentityOf, createPeers, signSettingsQuestion } from '../node/index.js'
 import type { Peers } from '../node/ports/index.js'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -82,16 +83,20 @@ async function askMembers(
     .filter(({ id }) => id !== config.nodeId)
     .map((member) => ({ ...member, address: config.peers[member.id] ?? member.address }))
   const needed = Math.floor(others.length / 2) + 1
+  const identity = await callerIdentityOf(config)
+  const nodeKey = await readKeyFile(config.nodeKeyFile)
+  const ask = (to: string): Promise<Offer> =>
+    fetchOffer(peers, to, signSettingsQuestion({ clusterId: identity.clusterId, to }, nodeKey))
   // It is never started, so it opens no port and no stream.
   const peers = createPeers({
-    ...(await callerIdentityOf(config)),
+    ...identity,
     listen: config.listen.peer,
     peers: others,
     electionTimeoutMs: config.raft.electionTicksMin * config.raft.tickMs,
     random: Math.random,
   })
   for (let round = 1; ; round++) {
-    const answers = await Promise.allSettled(others.map(({ id }) => fetchOffer(peers, id)))
+    const answers = await Promise.allSettled(others.map(({ id }) => ask(id)))
     const offers = answers.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
     // If none answers, this node is not a member yet.
     if (offers.length >= needed || offers.length === 0 || round === asking.rounds)
@@ -100,8 +105,8 @@ async function askMembers(
   }
 }
 
-async function fetchOffer(peers: Peers, id: string): Promise<Offer> {
-  for await (const answer of peers.fetch(id, { kind: 'settings' })) {
+async function fetchOffer(peers: Peers, id: string, signature: Uint8Array): Promise<Offer> {
+  for await (const answer of peers.fetch(id, { kind: 'settings', signature })) {
     if (answer.kind === 'part') return membersOf(JSON.parse(decodeLeniently(answer.part)))
   }
   throw new Error(`${id} has sent no settings.`)

@@ -5,7 +5,7 @@
 import type { Parsed } from '../../signing/parsed.js'
 import type { TrustPolicy } from '../checkpoint/trust-policy.js'
 import { expectFields, expectObject, MalformedField } from '../frozen/fields.js'
-import { checkCluster, type ClusterDocuments, type Trust } from './check-cluster.js'
+import { checkCluster, isNode, type ClusterDocuments, type Trust } from './check-cluster.js'
 import { trustedNow } from './check-receipt.js'
 import { decodeFile, epochField, expectMembers, optionalEpoch } from './decode-receipt.js'
 import { receiptDepthMax } from './limits.js'
@@ -58,8 +58,8 @@ export function policyFor(
 }
 
 /**
- * Returns the proof in `bytes` if it continues the known one, or else null. So nodes that have left cannot begin
- * another line of successors.
+ * Returns the proof in `bytes` if it moves the policy and continues the known one, or else null. So nodes that have left
+ * cannot begin another line of successors.
  */
 export function laterNodesProof(
   bytes: Uint8Array,
@@ -67,7 +67,8 @@ export function laterNodesProof(
   { origin, policy }: { readonly origin: string; readonly policy: TrustPolicy },
 ): NodesProof | null {
   const decoded = decodeNodesProof(bytes)
-  if (decoded.kind === 'refused') return null
+  if (decoded.kind === 'refused' || policyFor({ origin }, policy, decoded.value) === policy)
+    return null
   const handoversIn = (proof: NodesProof | null): readonly string[] => {
     const { handovers = [] } = (proof && follow(proof, origin, policy)) ?? {}
     return handovers.map((handover) => handover.proof.note.text)
@@ -83,8 +84,10 @@ function follow(
   origin: string,
   policy: TrustPolicy,
 ): ReturnType<typeof trustedNow> | null {
-  // No value is believed here, and only the policy's own keys can hand over. So a restore needs no name.
-  const trust: Trust = { kind: 'policy', policy, accepts: () => true }
+  // Where the policy lists cosigners, only their majority can hand over, so a restore needs no name. Otherwise one node
+  // could invent a restore that makes it the only voter.
+  const listsCosigners = [...policy.witnesses.values()].some(({ key }) => isNode(key.name, origin))
+  const trust: Trust = { kind: 'policy', policy, accepts: () => listsCosigners }
   const { cluster } = checkCluster(proof, trust)
   return cluster?.origin === origin ? trustedNow(proof, trust, cluster) : null
 }

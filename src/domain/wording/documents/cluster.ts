@@ -61,7 +61,8 @@ const autopilot: Wording<Autopilot> = {
         ),
   ),
   standby: (before = [], after = []) => {
-    const text = (list: readonly string[]): string => [...list, 'any learner'].join(', then ')
+    const text = (list: readonly string[]): string =>
+      [...list, 'any learner from level 19 on'].join(', then ')
     const old = before.length === 0 ? undefined : text(before)
     const isWider = after.some((id) => !before.includes(id))
     return [

@@ -39,7 +39,11 @@ export function selectFindings(all: readonly ReaderFinding[]): readonly ReaderFi
   )
   const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one)
   return weights.flatMap((weight) =>
-    sorted.filter((one) => weightOf(one) === weight).slice(0, shownMax[weight] + 1),
+    sorted
+      .filter((one) => weightOf(one) === weight)
+      // `drop-ca` looks for these, so nothing may push them out.
+      .sort((a, b) => Number(b.kind === 'old-ca') - Number(a.kind === 'old-ca'))
+      .slice(0, shownMax[weight] + 1),
   )
 }
 

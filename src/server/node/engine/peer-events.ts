@@ -6,6 +6,7 @@ import type { StatementRelay } from '../incidents/own-service.js'
 import type { IdentityWatch } from '../membership/identity-watch.js'
 import { findCommittedConflict } from '../membership/other-history.js'
 import { Replacement } from '../membership/replaced.js'
+import { isAskedByMember } from '../membership/settings-question.js'
 import type {
   ControlFrame,
   DeliveredNotices,
@@ -73,8 +74,9 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
     fetched: (peer, query) => {
       log.info({ peer, ...query }, 'a peer is fetching data')
       if (query.kind === 'settings') {
-        // Without a leader, the transport also admits a node that has a certificate and was never approved.
-        const isMember = options.machine.membership().nodes.some(({ id }) => id === peer)
+        const asker = options.machine.membership().nodes.find(({ id }) => id === peer)
+        const question = { clusterId: options.identity.clusterId, to: options.identity.nodeId }
+        const isMember = isAskedByMember(question, query.signature, asker)
         return answerFetch(query, { ...stored, settings: isMember ? options.settings : undefined })
       }
       return engine.snapshots.counted(peer, query, answerFetch(query, stored))

@@ -64,7 +64,7 @@ await t.test('a snapshot, entries and a holding come as they were given', async 
     { kind: 'holding', index: logIndex(9), term: term(2) },
     { kind: 'leaves', from: 0, size: 1 },
     { kind: 'tree', size: 1 },
-    { kind: 'settings' },
+    { kind: 'settings', signature: Uint8Array.of(1) },
   ]
   for (const each of wanted) {
     t.strictSame(await collect(asker.peers.fetch('node-1', each)), given[each.kind], each.kind)
