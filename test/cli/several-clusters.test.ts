@@ -34,7 +34,7 @@ async function twoClusters(t: Test) {
       for (const person of ['bob', 'carol'])
         await cs(`approve ${String(result['changeId'])} --cluster ${cluster} --as ${person} --yes`)
     },
-    stop(cluster: keyof typeof addresses): void {
+    stop: (cluster: keyof typeof addresses): void => {
       const silence = () => Promise.reject(new CountersignError('UNREACHABLE', 'No node answers.'))
       const client = clients.get(addresses[cluster]) as CountersignClient
       const calls = { get: silence, list: silence, listWaiting: silence, notAfter: silence }

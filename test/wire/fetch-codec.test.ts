@@ -51,7 +51,7 @@ const wanted: fc.Arbitrary<FetchQuery> = fc.oneof(
     .tuple(fc.nat(), fc.integer({ min: 1, max: 1000 }))
     .map(([from, more]) => ({ kind: 'leaves' as const, from, size: from + more })),
   record({ kind: kind('tree'), size: fc.maxSafeNat() }),
-  record({ kind: kind('settings') }),
+  record({ kind: kind('settings'), signature: bytes }),
 )
 const some = fc.uint8Array({ minLength: 1, maxLength: 64 }).map((array) => new Uint8Array(array))
 const path = fc.array(

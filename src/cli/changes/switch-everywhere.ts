@@ -44,7 +44,7 @@ async function useSwitch(session: Session, options: ChangeOptions & WaitOptions)
       // A change that waits for approvals must not count as a switch that is set.
       throw failure(
         'NOT_COVERED',
-        ['No switch lets you set these values alone.', ...(composed.remarks ?? [])].join('\n'),
+        ['No switch lets you set these values alone.', ...composed.remarks].join('\n'),
         'Nothing was changed here. See the switches: countersign allow',
       )
     }),

@@ -10,9 +10,10 @@ export {
   type InstallerOptions,
 } from './installer.js'
 export { rangeWithLayouts, readingOf, rememberedRange, type Reading } from './layouts-above.js'
-export { configurationOf, recordInMemory } from './memory.js'
+export { configurationOf } from './memory.js'
 export type { Attempt, Configuration, HelmRun, Memory, Run } from './memory.js'
 export { placeFile, writeFailure } from './place-file.js'
+export { readCaches } from './read-caches.js'
 export {
   engineNames,
   hasStamp,

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { readCaches } from '../../../src/cli/backup/read-caches.js'
+import { readCaches } from '../../../src/daemons/file-agent/index.js'
 import { markSealed } from '../../../src/client/api/secrets/sealed-mark.js'
 import { CacheFile } from '../../../src/client/library/cache-file.js'
 import { Values } from '../../../src/client/replica/index.js'

@@ -1,9 +1,11 @@
 /** Lets the autopilot isolate a dead voter and replace it, and then the same with the node that has replaced it. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { HealingView } from '../../../../src/domain/queries/index.js'
+import type { CountersignClient } from '../../../../src/client/api/index.js'
 import type { Nemesis, Strike } from '../nemesis.js'
 import { countersign, governedChange } from '../operator.js'
 import { joinerAt, startJoiner } from './membership.js'
+
+type HealingView = Awaited<ReturnType<CountersignClient['getHealing']>>['value']
 
 /** The autopilot waits for at least a minute of silence. */
 const healsWithinMs = 240_000

@@ -313,15 +313,15 @@ function originReportTerms(report: OriginReport | undefined): readonly Term[] {
     leftOut: (paths) =>
       `not carried${paths.length < limits.originLeftOutMax ? '' : ', perhaps among others'}: ${paths.map(escapeLine).join(', ')}`,
   })
-  return term(
-    'there',
+  const all = [
     ...(report.replicas === undefined ? ['no replica reported on it'] : []),
     ...lines,
     ...(report.replicas !== undefined && report.requests === undefined
       ? ['no counts of requests']
       : []),
     "(the courier's word from when it proposed this; not verified)",
-  )
+  ]
+  return [{ label: 'there', lines: all }]
 }
 
 function originSecretTerms(body: ProposeBody): readonly Term[] {

@@ -1,6 +1,5 @@
 /** A new member asks the others for their settings, which hold secrets. Only its approved node key can ask. */
-import type { GenesisNode } from '../../../core/approval/index.js'
-import { decodePublicKey, verifyStrict, type Signer } from '../../../core/signing/index.js'
+import { verifyStrict, type Signer } from '../../../core/signing/index.js'
 
 interface Question {
   readonly clusterId: string
@@ -18,8 +17,7 @@ export const signSettingsQuestion = (question: Question, nodeKey: Signer): Uint8
 export function isAskedByMember(
   question: Question,
   signature: Uint8Array,
-  asker: Pick<GenesisNode, 'nodeKey'> | undefined,
+  asker: { readonly nodeKey: Uint8Array } | undefined,
 ): boolean {
-  const key = asker && decodePublicKey(asker.nodeKey)
-  return key?.kind === 'ok' && verifyStrict(key.publicKey, bytesOf(question), signature)
+  return asker !== undefined && verifyStrict(asker.nodeKey, bytesOf(question), signature)
 }

@@ -1,10 +1,10 @@
-/** Reads what replicas have stored, from copies of their files. */
+/** Reads what agents and other replicas have stored, from copies of their files. */
 import { readdir, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { badInput } from '../../base/failures.js'
 import { isCacheFileName, recordInCache } from '../../client/library/cache-file.js'
 import { recordOf, type Values } from '../../client/replica/index.js'
-import { recordInMemory } from '../../daemons/file-agent/index.js'
+import { recordInMemory } from './memory.js'
 
 const advice =
   "Name a copy of a service's key folder or cache folder, or the memory file of a file agent."
