@@ -146,7 +146,8 @@ func (l learner) approved(claimant, id string) (document object) {
 	if err != nil || change.Rollback != nil || change.UndoneBy != nil {
 		return nil
 	}
-	if found.Entry.ModRevision != change.Index {
+	setsAutopilot := some(change.Writes, func(write Write) bool { return write.Path == "/sys/cluster/autopilot" })
+	if setsAutopilot && found.Entry.ModRevision > change.Index {
 		// The autopilot has promoted it, on behalf of this change.
 		return change.nodes.object(id)
 	}

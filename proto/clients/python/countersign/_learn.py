@@ -97,7 +97,7 @@ def _approved(ask: Ask, cluster_id: str, restores: Collection[str], claimant: st
         request = audit_pb2.GetReceiptRequest(change_id=entry.change_id, local=True)
         receipt = ask(claimant, '', 'Audit/GetReceipt', request, audit_pb2.GetReceiptResponse).receipt
         change = verify_across_restores(receipt, cluster_id, restores)
-        if entry.mod_revision != change.index:
+        if entry.mod_revision > change.index and '/sys/cluster/autopilot' in change.writes:
             # The autopilot has promoted it, on behalf of this change.
             return proven_nodes(receipt, cluster_id, restores).get(node_id)
         return None if change.rollback or change.undone_by else change.writes.get(path)
