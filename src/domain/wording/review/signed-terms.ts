@@ -321,7 +321,7 @@ function originReportTerms(report: OriginReport | undefined): readonly Term[] {
       : []),
     "(the courier's word from when it proposed this; not verified)",
   ]
-  return [{ label: 'there', lines: all }]
+  return [{ name: 'there', lines: all }]
 }
 
 function originSecretTerms(body: ProposeBody): readonly Term[] {
