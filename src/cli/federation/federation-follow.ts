@@ -79,7 +79,8 @@ continue, or to update the keys or the terms: what you do not give stays.`
 
 async function follow(session: Session, source: string, options: Options): Promise<void> {
   const author = await session.author()
-  const [cluster, client] = [await session.cluster(), await session.client()]
+  const cluster = await session.cluster()
+  const client = await session.client()
   await requireLevel(client, features.wholeImports)
   const folder = session.resolve(options.out)
   const invitation = isId(source) ? undefined : invitationIn(source, cluster)
