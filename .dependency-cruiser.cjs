@@ -23,6 +23,7 @@ const allowed = {
 
   'domain/kubernetes': { types: machine },
   'domain/deployments': { types: machine },
+  'domain/flags': { npm: ['semver'] },
   'domain/wording/documents': { types: machine, npm: ['ajv'] },
   'domain/risk': { types: machine, npm: ['yaml', 'parse-duration', 'semver', 'croner', 'ipaddr.js', '@eslint-community/regexpp'] },
   'domain/rollouts': { types: machine },

@@ -66,7 +66,7 @@ export async function proposeRule(
   await openFlag(page, path)
   await button(page, 'Add a rule').click()
   await page.getByLabel('Users whose').last().fill(attribute)
-  await page.getByLabel('is one of').last().fill(values)
+  await page.getByLabel('Values').last().fill(values)
   await button(page, 'Continue').click()
   return propose(page)
 }

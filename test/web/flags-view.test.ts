@@ -148,7 +148,7 @@ await t.test('targeting keeps what it cannot show, and hostile names stay text',
   await page.getByText('Name the attribute').waitFor()
   await page.getByText('without your edits').waitFor()
   await page.getByLabel('Users whose').last().fill('plan')
-  await page.getByLabel('is one of').last().fill('pro')
+  await page.getByLabel('Values').last().fill('pro')
   await page.getByLabel('Percent of them').nth(1).fill('0')
   await page.getByText('by your edited rules').waitFor()
   await tryUser(page, { 'User id': 'u1', plan: 'pro' })
@@ -158,6 +158,35 @@ await t.test('targeting keeps what it cannot show, and hostile names stay text',
 
   await openFlag(page, staged)
   t.equal(await page.getByLabel('All users get').inputValue(), 'on', 'a rule turns nobody off')
+  t.same(complaints, [])
+})
+
+await t.test('a range for the staff is added in front of a test, whose users stay', async (t) => {
+  const harness = shopWith({ [flagPath]: colours(share(20, 'red'), share(20, 'green')) })
+  const { page, complaints } = await onPhone(t, harness, '/flags')
+  await openFlag(page, flagPath)
+  await button(page, 'Add a rule').click()
+  const added = page.getByRole('group', { name: 'Rule 3' })
+  await added.getByLabel('Users whose').fill('app')
+  await added.getByLabel('Values').fill('>=2.1.0')
+  await button(page, 'Continue').click()
+  await page.getByText('Choose another comparison').waitFor()
+  await added.getByLabel('Comparison').selectOption('version is at least')
+  await added.getByLabel('Value').fill('2.1.0')
+  await added.getByLabel('Percent of them').fill('50')
+  await added.getByLabel('They get').selectOption('green')
+  await checkEveryScreen(t, page, 'flag-conditions')
+  for (const name of ['Rule 3', 'Rule 2'])
+    await page.getByRole('group', { name }).getByRole('button', { name: 'Move up' }).click()
+  await button(page, 'Continue').click()
+  await page
+    .getByText('30 % of users with app at least version "2.1.0" move from grey to green.')
+    .first()
+    .waitFor()
+  approve(harness, await propose(page))
+  const match = [{ attribute: 'app', version: { atLeast: '2.1.0' } }]
+  const rules = [{ match, ...share(50, 'green') }, share(20, 'red'), share(20, 'green')]
+  t.same(harness.value(flagPath), colours(share(0, 'red'), ...rules))
   t.same(complaints, [])
 })
 

@@ -7,6 +7,7 @@
  */
 import { isObject } from '../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../core/signing/index.js'
+import { readMatch, type Condition } from './conditions.js'
 
 /** The folder under a service's prefix that has its flags. */
 export const flagsFolder = 'flags/'
@@ -15,8 +16,8 @@ export const publicFlagsFolder = 'public-flags/'
 
 export interface Rule {
   readonly variant: string
-  /** Conditions that must all hold: an attribute and its accepted values. */
-  readonly match: readonly (readonly [attribute: string, accepted: readonly unknown[]])[]
+  /** All of them must hold. */
+  readonly match: readonly Condition[]
   /** The share of matching users that get the variant. Undefined means all. */
   readonly percent: number | undefined
 }
@@ -51,15 +52,12 @@ export function readTargeted({
     const [unknownField] = Object.keys(more)
     if (unknownField !== undefined) return `Unknown field "${unknownField}" in rules[${n}].`
     if (!isVariant(variant)) return `"variant" of rules[${n}] must name one of the variants.`
-    if (!isObject(match))
-      return `"match" of rules[${n}] must be an object that maps attributes to values.`
+    const conditions = readMatch(match, `rules[${n}]`)
+    if (typeof conditions === 'string') return conditions
     if (percent !== undefined && !isPercent(percent)) {
       return `"percent" of rules[${n}] must be a number from 0 to 100.`
     }
-    const accepted = Object.entries(match).map(
-      ([attribute, value]) => [attribute, Array.isArray(value) ? value : [value]] as const,
-    )
-    read.push({ variant, percent, match: accepted })
+    read.push({ variant, percent, match: conditions })
   }
   return { variants, otherwise, rules: read }
 }

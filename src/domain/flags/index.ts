@@ -1,16 +1,20 @@
 /** Feature flags: their form, their value for a user, and the short words that change them. */
+export { isShort, readCondition, testOf } from './conditions.js'
+export type { Bound, BoundName, Condition } from './conditions.js'
+export { findDoubtfulText, looksLikeTest } from './doubtful-texts.js'
 export {
   decidingRuleOf,
   evaluateFlag,
   evaluatorOf,
-  User,
   type Evaluated,
   type Evaluator,
 } from './evaluate.js'
 export { flagFoldersOf, flagsFolder, hasVariants, publicFlagsFolder } from './flag.js'
 export type { Rule, Targeted } from './flag.js'
 export { joinFolder, type KnownValues } from './folder.js'
+export { keepUsers, rulesToKeepUsers } from './keep-users.js'
 export { findMalformed, foldersAround, type MalformedFlag } from './malformed.js'
+export { movesOf, shortfallsOf, unreachedRulesOf, type Move, type Rules } from './moves.js'
 export {
   flagKeyOf,
   flagsAmong,
@@ -24,6 +28,7 @@ export {
 export { isForAll, onlyVariantOf, readRuled, withRules, type Ruled } from './ruled.js'
 export { atPercent, isStepOf, stepOf, stepsAmong, type Step } from './steps.js'
 export { killVariantOf, toggleOf, type Toggle } from './toggle.js'
+export { User, type Context } from './user.js'
 export {
   flagInFolder,
   flagInValue,

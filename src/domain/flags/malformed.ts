@@ -91,7 +91,9 @@ function faultOf(value: JsonObject): string | undefined {
   }
   const flag = readTargeted(value)
   if (typeof flag === 'string') return flag
-  const at = flag.rules.findIndex(({ match }) => match.some(([, all]) => !all.every(isComparable)))
+  const at = flag.rules.findIndex(({ match }) =>
+    match.some((one) => 'values' in one && !one.values.every(isComparable)),
+  )
   return at < 0
     ? undefined
     : `"match" of rules[${at}] must give each attribute a plain value or a list of those.`

@@ -3,8 +3,10 @@ import { ruleText } from '../../domain/wording/documents/index.js'
 import { escapeLine } from '../../domain/wording/review/index.js'
 import { Field } from '../parts/layout.js'
 import { linkTo } from '../routes.js'
+import { noCondition, type ConditionDraft } from './condition-drafts.js'
+import { ConditionFields } from './condition-fields.js'
 import { nameOf, type FlagDraft, type VariantDraft } from './flag-draft.js'
-import { newRule, problemOf, type Condition, type RuleDraft } from './rule-drafts.js'
+import { newRule, problemOf, type RuleDraft } from './rule-drafts.js'
 import { Variants } from './variants.js'
 
 export function FlagFields({
@@ -24,7 +26,9 @@ export function FlagFields({
   const add = (): void => {
     const variant = variants.find(({ key }) => key !== otherwise)?.key ?? otherwise
     // Behind a rule for everybody it could never match.
-    const last = rules.findIndex((rule) => rule.conditions.length === 0 && rule.percent === '')
+    const last = rules.findIndex(
+      ({ conditions, percent, kept }) => conditions.length === 0 && percent === '' && !kept,
+    )
     setRules(rules.toSpliced(last < 0 ? rules.length : last, 0, newRule(variant, [noCondition])))
   }
   return (
@@ -66,8 +70,6 @@ export function FlagFields({
     </>
   )
 }
-
-const noCondition: Condition = { attribute: '', values: '' }
 
 interface RuleProps {
   readonly rule: RuleDraft
@@ -113,42 +115,16 @@ function RuleFields(props: RuleProps) {
 
 function Terms({ rule, variants, change }: RuleProps) {
   const { conditions, percent, variant } = rule
-  const setConditions = (next: readonly Condition[]): void => change({ ...rule, conditions: next })
+  const setConditions = (next: readonly ConditionDraft[]): void => change({ ...rule, conditions: next })
   return (
     <>
       {conditions.map((condition, at) => (
-        <div key={at} class="flag-condition">
-          <Field label={at === 0 ? 'Users whose' : 'and whose'}>
-            <input
-              placeholder="customer"
-              autocapitalize="off"
-              spellcheck={false}
-              value={condition.attribute}
-              onInput={({ currentTarget: { value } }) =>
-                setConditions(conditions.with(at, { ...condition, attribute: value }))
-              }
-            />
-          </Field>
-          <Field label="is one of">
-            <input
-              dir="auto"
-              placeholder="globex, initech"
-              autocapitalize="off"
-              spellcheck={false}
-              value={condition.values}
-              onInput={({ currentTarget: { value } }) =>
-                setConditions(conditions.with(at, { ...condition, values: value }))
-              }
-            />
-          </Field>
-          <button
-            type="button"
-            aria-label={`Remove condition ${at + 1}`}
-            onClick={() => setConditions(conditions.toSpliced(at, 1))}
-          >
-            ×
-          </button>
-        </div>
+        <ConditionFields
+          key={at}
+          {...{ condition, at }}
+          change={(next) => setConditions(conditions.with(at, next))}
+          remove={() => setConditions(conditions.toSpliced(at, 1))}
+        />
       ))}
       <p>
         {conditions.length === 0 && 'For any user. '}

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import type { Json } from '../../core/signing/index.js'
 import { flagKeyOf, hasVariants, readRuled } from '../../domain/flags/index.js'
-import { flagWordsOf } from '../../domain/wording/documents/index.js'
+import { flagEffectsOf, flagWordsOf } from '../../domain/wording/documents/index.js'
 import { escapeLine, valueIn } from '../../domain/wording/review/index.js'
 import { CannotSign, useObstacles } from '../keys/can-sign.js'
 import { useSigner } from '../keys/signer.js'
@@ -82,11 +82,16 @@ function Summary({
 }) {
   const words = flagWordsOf({ path, before, after: value })
   return (
-    <p class="flag-summary">
-      {words === undefined
-        ? escapeLine(otherwise)
-        : `Flag ${words.name}: ${words.clauses.join('; ')}.`}
-    </p>
+    <>
+      <p class="flag-summary">
+        {words === undefined
+          ? escapeLine(otherwise)
+          : `Flag ${words.name}: ${words.clauses.join('; ')}.`}
+      </p>
+      {flagEffectsOf(path, { before, after: value }).map((text) => (
+        <p key={text}>{text}</p>
+      ))}
+    </>
   )
 }
 

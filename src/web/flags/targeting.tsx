@@ -1,7 +1,7 @@
 /** The editor of a flag's rules. */
 import { useEffect, useState } from 'preact/hooks'
 import { canonicalText, type Json } from '../../core/signing/index.js'
-import type { StoredFlag, Targeted } from '../../domain/flags/index.js'
+import { keepUsers, type StoredFlag, type Targeted } from '../../domain/flags/index.js'
 import { Notice, Panel, submitTo } from '../parts/layout.js'
 import { linkTo } from '../routes.js'
 import type { ComposedWrite } from '../values/composed-proposal.js'
@@ -35,6 +35,9 @@ function draftOf({ stored, now }: TargetingProps): Draft {
   }
 }
 
+const editedValue = (draft: Draft): Json =>
+  keepUsers(draft.base.path, draft.base.value, flagValueOf(draft))
+
 export function Targeting(props: TargetingProps) {
   const { path, stored, current, propose, tryOut } = props
   const [fresh, setFresh] = useState(() => draftOf(props))
@@ -47,13 +50,13 @@ export function Targeting(props: TargetingProps) {
   const isSetAside =
     stored.flag.rules.length > 0 && canonicalText(current ?? []) !== canonicalText(stored.value)
   useEffect(
-    () => tryOut(edited && (isSound ? { value: flagValueOf(edited) } : 'unfinished')),
+    () => tryOut(edited && (isSound ? { value: editedValue(edited) } : 'unfinished')),
     [edited],
   )
   const submit = (): void => {
     setChecked(true)
     if (isSound)
-      propose({ path: base.path, value: flagValueOf(draft), seenRevision: base.modRevision })
+      propose({ path: base.path, value: editedValue(draft), seenRevision: base.modRevision })
   }
   return (
     <Panel

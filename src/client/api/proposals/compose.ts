@@ -30,6 +30,7 @@ import {
 import { requireLevel, readCurrent, readLevel } from '../current-entries.js'
 import type { CountersignClient } from '../types.js'
 import { maySkipStages, type FolderSource } from './skipped-stages.js'
+import { withUsersKept } from './kept-users.js'
 import { refuseMalformedFlags } from './malformed-flags.js'
 import { refusalOfSecrets } from './plain-secrets.js'
 import { choosePlan, dependsOnTier, readStagingRules } from './plan.js'
@@ -124,12 +125,15 @@ async function composeComplete(
       stages,
       rollback: isRotation && stages ? { ...rollback, ...abortOnlyPlan } : rollback,
     })
+  // A kill switch must work whatever else is wrong, and its values have been reviewed already.
+  const isFresh = request.isEntered === true && (request.standing ?? request.target) === undefined
+  const ops = isFresh ? withUsersKept(request, current) : request.ops
   const composeWith = (stages: ProposeBody['stages']) =>
     composePropose({
       ...author,
       notAfter,
       title,
-      ops: request.ops,
+      ops,
       base: current.base,
       ...(asserts.length !== 0 && { asserts }),
       ...(dependsOn.length !== 0 && { dependsOn }),
@@ -151,9 +155,7 @@ async function composeComplete(
   const fresh = request.target === undefined ? draft.body : { ...draft.body, ops: [] }
   const secret = await refusalOfSecrets(client, plainWritesOf(fresh, draft.detached), request)
   if (secret !== null) throw CountersignError.fromRefusal(secret)
-  // A kill switch must work whatever else is wrong, and its values have been reviewed already.
-  if (request.isEntered === true && (request.standing ?? request.target) === undefined)
-    await refuseMalformedFlags(client, request.ops, request.copied)
+  if (isFresh) await refuseMalformedFlags(client, ops, request.copied)
   const tier = dependsOnTier(rules) ? await rate?.(draft) : undefined
   let message = tier === undefined ? draft : composeWith(choosePlan(request, rules, tier))
   if (isAccepted && message.body.stages && (await maySkipStages(client, request, rules, current))) {

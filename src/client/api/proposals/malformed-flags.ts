@@ -7,8 +7,9 @@ import {
   flagsFolderOf,
   foldersAround,
   isUnderFlags,
+  readRuled,
 } from '../../../domain/flags/index.js'
-import { malformedFlagText } from '../../../domain/wording/documents/index.js'
+import { malformedFlagText, refusalOfRules } from '../../../domain/wording/documents/index.js'
 import { valueIn } from '../../../domain/wording/review/index.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { FolderSource } from './skipped-stages.js'
@@ -38,6 +39,12 @@ export async function refuseMalformedFlags(
     value !== undefined && isUnderFlags(path) && !old.has(path) ? path : [],
   )
   if (entered.length === 0) return
+  const written = new Set(entered)
+  for (const { path, value } of writes) {
+    const ruled = written.has(path) ? readRuled(path, value) : undefined
+    const refusal = ruled && refusalOfRules(ruled)
+    if (refusal !== undefined) throw badInput(`${path}: ${refusal.why}`, refusal.next)
+  }
   const folders = [...groupedBy(foldersAround(entered), flagsFolderOf)].flatMap(
     ([flags = '', its]) => (its.length > singleListsMax ? [flags.slice(0, -1)] : its),
   )
@@ -50,7 +57,6 @@ export async function refuseMalformedFlags(
     if (action === 'delete') after.delete(path)
     else after.set(path, value)
   }
-  const written = new Set(entered)
   const found = findMalformed(entered, after).find(
     ({ path }) => written.has(path) || !unread.some((one) => `${path}/`.startsWith(`${one}/`)),
   )

@@ -11,6 +11,7 @@ export {
   triggerText,
 } from './events.js'
 export { describeFlag, flagWordsOf, type FlagWords } from './flags/flag-edit.js'
+export { flagEffectsOf, refusalOfRules } from './flags/flag-effects.js'
 export { flagStateTexts, flagSummary, flagSummaryOfJson, ruleText } from './flags/flag-state.js'
 export { listedFlagOf, stepText } from './flags/listed-flags.js'
 export { malformedFlagText, outdatedStepsReason, outdatedStepsText } from './flags/warnings.js'

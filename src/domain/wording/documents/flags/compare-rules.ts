@@ -1,7 +1,7 @@
 /** Words what differs between two lists of rules. Rules are numbered as in the new list. */
 import { groupedBy } from '../../../../base/grouped-by.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../../../core/signing/index.js'
-import type { Rule, Ruled } from '../../../flags/index.js'
+import { isShort, type Rule, type Ruled } from '../../../flags/index.js'
 import { isPlainOn, percentText, type Speller } from './speller.js'
 
 export function compareRules(before: Ruled, after: Ruled, spell: Speller): readonly string[] {
@@ -33,10 +33,18 @@ export function compareRules(before: Ruled, after: Ruled, spell: Speller): reado
 const textAt = ({ written }: Ruled, at = -1): string => canonicalText(written[at] ?? null)
 
 const attributesOf = ({ match }: Rule): readonly string[] =>
-  match.map(([attribute]) => attribute).sort(compareCodeUnits)
+  match.map(({ attribute }) => attribute).sort(compareCodeUnits)
+
+/** Returns the values that the rule accepts for each attribute, or undefined if it has conditions of another kind. */
+function acceptedBy({ match }: Rule): ReadonlyMap<string, readonly Json[]> | undefined {
+  const accepted = new Map(
+    match.flatMap((one) => (isShort(one) && 'values' in one ? [[one.attribute, one.values]] : [])),
+  )
+  return accepted.size === match.length ? accepted : undefined
+}
 
 const conditionsOf = ({ match }: Rule): string =>
-  canonicalText(Object.fromEntries(match) as unknown as Json)
+  match.map(jsonOf).sort(compareCodeUnits).join()
 
 /** Returns the earlier position of each rule: that of an equal one, or else of one with the same variant and attributes. */
 function findPartners(before: Ruled, after: Ruled): readonly (number | undefined)[] {
@@ -75,15 +83,18 @@ function compareRule(before: Rule, after: Rule, { at, ruled }: Place, spell: Spe
     const isClear = others.every((other) => conditionsOf(other) !== conditionsOf(after))
     said.push(`${was} to ${is} of ${spell.users(after)}${place(isClear)}`)
   }
-  const earlier = new Map(before.match)
-  const edited = after.match.filter(
-    ([attribute, accepted]) => jsonOf(earlier.get(attribute)) !== jsonOf(accepted),
+  const earlier = acceptedBy(before)
+  const later = acceptedBy(after)
+  if ((earlier === undefined || later === undefined) && conditionsOf(before) !== conditionsOf(after))
+    said.push(`rule ${at + 1} is for ${spell.users(after)} instead of ${spell.users(before)}`)
+  const edited = [...((earlier && later) ?? [])].filter(
+    ([attribute, accepted]) => jsonOf(earlier?.get(attribute)) !== jsonOf(accepted),
   )
   const ofValues = spell.few(edited, ([attribute, accepted]) => {
     const isClear =
       after.match.length === 1 && others.every((other) => !attributesOf(other).includes(attribute))
     return (
-      compareAccepted(attribute, earlier.get(attribute) ?? [], accepted, spell) + place(isClear)
+      compareAccepted(attribute, earlier?.get(attribute) ?? [], accepted, spell) + place(isClear)
     )
   })
   return [...said, ...ofValues].join('; ') || spell.omit(`writes rule ${at + 1} differently`)

@@ -1,6 +1,6 @@
 /** Puts the names and values of a flag into our sentences, and remembers whether it has left anything out. */
 import { canonicalText, type Json } from '../../../../core/signing/index.js'
-import type { Rule, Ruled } from '../../../flags/index.js'
+import type { BoundName, Condition, Rule, Ruled } from '../../../flags/index.js'
 import { listed } from '../sentence.js'
 
 const textLengthMax = 80
@@ -9,6 +9,17 @@ const itemsMax = 20
 /** The words that give a sentence about a flag its structure, and those that JSON has. */
 const ourWords =
   /^(?:a|adds|all|and|before|false|for|gets?|got|had|have|in|is|it|more|no|none|not|null|of|or|other|removes|rules?|the|to|true|users|whose|with)$/i
+
+const testWords = {
+  startsWith: 'beginning with',
+  endsWith: 'ending with',
+  contains: 'containing',
+}
+
+const boundWords: Readonly<Record<'date' | 'other', Readonly<Record<BoundName, string>>>> = {
+  date: { atLeast: 'from', above: 'after', atMost: 'up to', below: 'before' },
+  other: { atLeast: 'at least', above: 'above', atMost: 'at most', below: 'below' },
+}
 
 export class Speller {
   isComplete = true
@@ -53,11 +64,31 @@ export class Speller {
 
   /** Returns a phrase such as `users with country de or at`. */
   users({ match }: Pick<Rule, 'match'>): string {
-    const conditions = this.few(
-      match,
-      ([attribute, accepted]) => `with ${this.name(attribute)} ${this.names(accepted, 'or')}`,
-    )
+    const conditions = this.few(match, (condition) => this.#condition(condition))
     return conditions.length === 0 ? 'users' : `users ${conditions.join(' and ')}`
+  }
+
+  /** Values stand in quotes behind a word for a test, so that they cannot pose as one. */
+  #condition(condition: Condition): string {
+    const start = `${condition.not ? 'without' : 'with'} ${this.name(condition.attribute)}`
+    if ('bounds' in condition) {
+      const words = boundWords[condition.test === 'date' ? 'date' : 'other']
+      const unit = condition.test === 'version' ? 'version ' : ''
+      const bounds = condition.bounds.map(([name, value]) => {
+        const isDay = condition.test === 'date' && typeof value === 'string' && !value.includes(':')
+        return `${words[name]} ${unit}${this.value(value)}${isDay ? ' (00:00 UTC)' : ''}`
+      })
+      return `${start} ${bounds.join(' but ')}`
+    }
+    const { test, values, ignoreCase } = condition
+    const fitting =
+      test === 'is' || values.length === 0
+        ? this.names(values, 'or')
+        : `${testWords[test]} ${listed(
+            this.few(values, (value) => this.value(value)),
+            'or',
+          )}`
+    return `${start} ${fitting}${ignoreCase ? ' (in any case)' : ''}`
   }
 
   /** Completes a phrase about users. */

@@ -1,0 +1,20 @@
+/** Completes the flags that an author has edited, so that their users stay in their variants. */
+import { flagOfRulesPath, isUnderFlags, keepUsers } from '../../../domain/flags/index.js'
+import { valueIn, type CurrentEntries } from '../../../domain/wording/review/index.js'
+import type { ProposalRequest } from './request.js'
+
+/** A value that is copied from another change stays as it is, because a promotion must repeat it exactly. */
+export function withUsersKept(
+  { ops, copied = [] }: Pick<ProposalRequest, 'ops' | 'copied'>,
+  { entries }: CurrentEntries,
+): ProposalRequest['ops'] {
+  const old = new Set(copied)
+  const deleted = ops.flatMap(({ action, path }) => (action === 'delete' ? path : []))
+  return ops.map((op) => {
+    if (!('value' in op) || !isUnderFlags(op.path) || old.has(op.path)) return op
+    // A list of rules does not show which variants are left, and an added rule must name one.
+    const folder = flagOfRulesPath(op.path)
+    if (folder !== undefined && deleted.some((path) => path.startsWith(`${folder}/`))) return op
+    return { ...op, value: keepUsers(op.path, valueIn(entries.get(op.path)?.content), op.value) }
+  })
+}

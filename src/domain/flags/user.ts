@@ -1,0 +1,46 @@
+/** The attributes of the user for whom a flag is evaluated. */
+
+/** The attributes of a user, including `targetingKey`. */
+export type Context = Readonly<Record<string, unknown>>
+
+/** A context whose lists are read once, however many rules and flags ask for them. */
+export class User {
+  /** Undefined if the context has none. */
+  readonly targetingKey: string | undefined
+  readonly #context: Context
+  #items: Map<string, ReadonlySet<unknown>> | undefined
+
+  constructor(context: Context) {
+    const given = context['targetingKey']
+    const key = typeof given === 'boolean' ? undefined : comparable(given)
+    this.targetingKey = typeof key === 'string' && key !== '' ? key : undefined
+    this.#context = context
+  }
+
+  /** An attribute that is a list, such as a user's roles, needs one accepted item. */
+  has(attribute: string, accepted: ReadonlySet<unknown>): boolean {
+    const given = this.#context[attribute]
+    if (!Array.isArray(given)) return accepted.has(comparable(given))
+    this.#items ??= new Map()
+    const items = this.#items.get(attribute) ?? new Set(given.map(comparable))
+    this.#items.set(attribute, items)
+    const isFewer = items.size < accepted.size
+    const many = isFewer ? accepted : items
+    return [...(isFewer ? items : accepted)].some((item) => many.has(item))
+  }
+
+  /** The same for any test. */
+  some(attribute: string, holds: (item: unknown) => boolean): boolean {
+    const given = this.#context[attribute]
+    return Array.isArray(given) ? given.some((item) => holds(item)) : holds(given)
+  }
+}
+
+/**
+ * A number or boolean counts as its text, because a targeting key is always a string and YAML reads 4711 as a number.
+ * A number beyond 2^53 has lost digits, so its text could be the id of another user.
+ */
+export function comparable(value: unknown): unknown {
+  const isExact = typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER
+  return isExact || typeof value === 'boolean' || typeof value === 'bigint' ? String(value) : value
+}
