@@ -53,7 +53,9 @@ await t.test('a rule is kept if a field would change one of its values', (t) => 
 })
 
 await t.test('an edited list keeps the types of its earlier values', (t) => {
-  const conditions = [{ ...noCondition, attribute: 'customer', values: '7, 8,, acme ,7', written: [7] }]
+  const conditions = [
+    { ...noCondition, attribute: 'customer', values: '7, 8,, acme ,7', written: [7] },
+  ]
   t.strictSame(ruleOf(newRule('on', conditions)), customers(7, '8', 'acme'))
   t.end()
 })

@@ -9,7 +9,7 @@ import type { Json, JsonObject } from '../../core/signing/index.js'
 import { scales, type ScaleName } from './scales.js'
 import { comparable, type User } from './user.js'
 
-/** Texts in one `startsWith`, `endsWith` or `contains` of a flag. Exceeded: `INPUT_INVALID`. Unlisted. See docs/reference/limits.md#reviewing-a-change. */
+/** Texts in one `startsWith`, `endsWith` or `contains` of a flag. Exceeded: the flag is malformed. Unlisted. See docs/reference/limits.md#flags-over-ofrep. */
 export const partsOfTextsMax = 250
 
 const textTests = {
@@ -65,7 +65,8 @@ export const isExact = (condition: Condition): condition is ValuesCondition =>
 /** Reports whether the mapping can say it. */
 export const isShort = (condition: Condition): boolean => isExact(condition) && !condition.not
 
-const listOf = (value: Json): readonly Json[] => (Array.isArray(value) ? value : [value])
+const listOf = (value: Json): readonly Json[] =>
+  Array.isArray(value) ? (value as readonly Json[]) : [value]
 
 /** Returns an error message if it is malformed. `rule` is its place, such as `rules[0]`. */
 export function readMatch(match: Json, rule: string): readonly Condition[] | string {
@@ -90,7 +91,8 @@ export function readCondition(written: JsonObject): Condition | string {
   if (typeof attribute !== 'string' || attribute === '') return '"attribute" must name an attribute'
   if (typeof not !== 'boolean' || typeof ignoreCase !== 'boolean')
     return '"not" and "ignoreCase" must be true or false'
-  const [[name = '', operand = null] = [], other] = Object.entries(tests)
+  const [name = '', other] = Object.keys(tests)
+  const operand = tests[name] ?? null
   if (other !== undefined || !testNames.includes(name))
     return `there must be exactly one of ${testNames.join(', ')}`
   if (name in scales) {

@@ -2,7 +2,7 @@
  * Keeps users in their variants when a flag is edited. A variant's users follow from its place in the order of the
  * shares, so rules at 0 % in front restore that order. They take nobody, and every version of a reader knows them.
  */
-import type { Json, JsonObject } from '../../core/signing/index.js'
+import { compareCodeUnits, type Json, type JsonObject } from '../../core/signing/index.js'
 import type { Rule } from './flag.js'
 import { shortfallsOf } from './moves.js'
 import { readRuled, withRules, type Ruled } from './ruled.js'
@@ -47,10 +47,12 @@ function fillPlaces(
   const newcomers = later.filter((name) => !isEarlier.has(name)).values()
   const spare = Object.keys(flag?.variants ?? {})
     .filter((name) => !isEarlier.has(name) && !isLater.has(name))
-    .sort()
+    .sort(compareCodeUnits)
     .values()
   const places = earlier.map((name) =>
-    isLater.has(name) ? name : (newcomers.next().value ?? (exists(name) ? name : spare.next().value)),
+    isLater.has(name)
+      ? name
+      : (newcomers.next().value ?? (exists(name) ? name : spare.next().value)),
   )
   return places.every((name) => name !== undefined) ? places : undefined
 }

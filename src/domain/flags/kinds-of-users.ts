@@ -57,7 +57,7 @@ const partsIn = (conditions: readonly Condition[], ...tests: readonly string[]):
 const examplesMax = 20_000
 
 /** Yields a value for each way in which these conditions can hold together, beginning with none. */
-function* examplesOf(conditions: readonly Condition[]): Generator<unknown> {
+function* examplesOf(conditions: readonly Condition[]): Generator {
   yield undefined
   for (const condition of conditions) {
     if (!('bounds' in condition)) continue
@@ -113,13 +113,11 @@ export function conditionsFor(
     const isEnough = (some: readonly Condition[]): boolean =>
       likeIn(some).every((other) => chosen.has(other) || other.values.length > 0)
     // "With" tells more than "without", so those are the last to go.
-    const telling = [...tests.filter((one) => !passes(one)), ...tests.filter(passes)].reduce(
-      (kept, test) => {
-        const others = kept.filter((one) => one !== test)
-        return isEnough(others) ? others : kept
-      },
-      tests,
-    )
+    const all = [...tests.filter(passes), ...tests.filter((one) => !passes(one))]
+    const telling = all.reduceRight((kept, test) => {
+      const others = kept.filter((one) => one !== test)
+      return isEnough(others) ? others : kept
+    }, all)
     const alike = likeIn(telling)
     const needed = telling.map((test): Condition => ({ ...test, not: !passes(test) }))
     const excepted = alike.flatMap((other) => (chosen.has(other) ? [] : other.values))

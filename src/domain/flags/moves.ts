@@ -1,4 +1,5 @@
 /** Runs flags for all possible users at once: who gets another variant, and which rules give less than they say. */
+import { compareCodeUnits } from '../../core/signing/index.js'
 import { audiencesOf, type Audience } from './audiences.js'
 import type { Rule } from './flag.js'
 import {
@@ -41,10 +42,11 @@ export function movesOf(
       const from = chosen[0]?.variant ?? before.otherwise
       const to = chosen[1]?.variant ?? after.otherwise
       const key = JSON.stringify([from, to])
-      if (from !== to) moves.set(key, { from, to, percent: percent + (moves.get(key)?.percent ?? 0) })
+      if (from !== to)
+        moves.set(key, { from, to, percent: percent + (moves.get(key)?.percent ?? 0) })
     }
     // Equal outcomes must be written alike.
-    const sorted = [...moves.keys()].sort().flatMap((key) => moves.get(key) ?? [])
+    const sorted = [...moves.keys()].sort(compareCodeUnits).flatMap((key) => moves.get(key) ?? [])
     const rounded = sorted.map((move) => ({ ...move, percent: Number(move.percent.toFixed(5)) }))
     const real = rounded.filter(({ percent }) => percent > 0)
     return real.length === 0 ? undefined : real
@@ -100,7 +102,10 @@ interface Side {
 }
 
 function sideOf({ rules }: Pick<Rules, 'rules'>, matching: readonly Rule[]): Side {
-  return { matching, pairs: matching.some(isSplit) ? pairsOf(sharesOf(orderOf(rules), matching)) : [] }
+  return {
+    matching,
+    pairs: matching.some(isSplit) ? pairsOf(sharesOf(orderOf(rules), matching)) : [],
+  }
 }
 
 interface Part<Chosen> {

@@ -54,8 +54,7 @@ const version: Scale<SemVer> = {
   ],
 }
 
-const isoTime =
-  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?)(Z|[+-]\d\d:?\d\d)?)?$/
+const isoTime = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?)(Z|[+-]\d\d:?\d\d)?)?$/
 
 const date: Scale<number> = {
   boundText: 'a date such as "2026-03-01", or a time with its zone such as "2026-03-01T09:00Z"',

@@ -82,6 +82,7 @@ export function ruleFor<Some extends Rule>(
   { variant, depth }: Assignment,
 ): Some | undefined {
   return matching.find(
-    (rule) => isWhole(rule) || (rule.variant === variant && depth < (rule.percent ?? 0) * wholeHash),
+    (rule) =>
+      isWhole(rule) || (rule.variant === variant && depth < (rule.percent ?? 0) * wholeHash),
   )
 }

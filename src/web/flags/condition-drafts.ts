@@ -132,7 +132,8 @@ function conditionOf(row: ConditionDraft): JsonObject {
     return { ...start, [test]: acceptedOf(row), ...(row.ignoreCase && { ignoreCase: true }) }
   const text = row.values.trim()
   // An id of 64 bits stays a text, because a number would lose digits.
-  const isNumber = test === 'number' && /^-?[\d.]{1,15}$/.test(text) && String(Number(text)) === text
+  const isNumber =
+    test === 'number' && /^-?[\d.]{1,15}$/.test(text) && String(Number(text)) === text
   return { ...start, [test]: { [bound]: isNumber ? Number(text) : text } }
 }
 

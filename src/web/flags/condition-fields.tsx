@@ -37,7 +37,10 @@ export function ConditionFields({ condition, at, change, remove }: ConditionProp
         <select
           value={comparison.label}
           onChange={({ currentTarget }) =>
-            change({ ...condition, comparison: comparisons[currentTarget.selectedIndex] ?? comparison })
+            change({
+              ...condition,
+              comparison: comparisons[currentTarget.selectedIndex] ?? comparison,
+            })
           }
         >
           {comparisons.map(({ label }) => (

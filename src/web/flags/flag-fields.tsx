@@ -115,7 +115,8 @@ function RuleFields(props: RuleProps) {
 
 function Terms({ rule, variants, change }: RuleProps) {
   const { conditions, percent, variant } = rule
-  const setConditions = (next: readonly ConditionDraft[]): void => change({ ...rule, conditions: next })
+  const setConditions = (next: readonly ConditionDraft[]): void =>
+    change({ ...rule, conditions: next })
   return (
     <>
       {conditions.map((condition, at) => (

@@ -33,7 +33,10 @@ export function TryUser({
   const value = isList ? withRules(current, edited as readonly JsonObject[]) : edited
   const [typed, setTyped] = useState<ReadonlyMap<string, string>>(new Map())
   const rules = readRuled(path, value)?.flag?.rules ?? []
-  const named = new Set([idAttribute, ...rules.flatMap(({ match }) => match.map((one) => one.attribute))])
+  const named = new Set([
+    idAttribute,
+    ...rules.flatMap(({ match }) => match.map((one) => one.attribute)),
+  ])
   const attributes = rules.length === 0 ? [] : [...named].slice(0, attributesMax)
   const context = Object.fromEntries([...typed].filter(([, text]) => text !== ''))
   return (

@@ -47,7 +47,11 @@ await t.test('each test takes what it names, and "not" takes all others', (t) =>
     [{ startsWith: ['te', 47] }, ['test', 4711, ['a', 'te']], ['Test', 'ate', {}]],
     [{ endsWith: '@acme.com', ignoreCase: true }, ['A@Acme.COM'], ['a@acme.com.evil', '']],
     [{ contains: '.*' }, ['a.*b'], ['ab']],
-    [{ number: { atLeast: 18, below: 65 } }, [18, '18', 64.9, 20n], [65, 17.9, '', ' 20', true, NaN]],
+    [
+      { number: { atLeast: 18, below: 65 } },
+      [18, '18', 64.9, 20n],
+      [65, 17.9, '', ' 20', true, NaN],
+    ],
     [
       { number: { above: '812345678901234567' } },
       [812345678901234568n, '812345678901234568'],
@@ -66,7 +70,8 @@ await t.test('each test takes what it names, and "not" takes all others', (t) =>
   ]
   for (const [test, holds, fails] of rows) {
     const expected = [...holds.map(() => true), ...fails.map(() => false)]
-    const resultsOf = (one: JsonObject): Json[] => [...holds, ...fails].map((id) => resultOf(one, id))
+    const resultsOf = (one: JsonObject): Json[] =>
+      [...holds, ...fails].map((id) => resultOf(one, id))
     t.strictSame(resultsOf(test), expected, JSON.stringify(test))
     t.strictSame(
       resultsOf({ ...test, not: true }),

@@ -23,7 +23,9 @@ const attributes: Readonly<Record<string, readonly unknown[]>> = {
   staff: [true, undefined],
 }
 const context = fc.record(
-  Object.fromEntries(Object.entries(attributes).map(([name, all]) => [name, fc.constantFrom(...all)])),
+  Object.fromEntries(
+    Object.entries(attributes).map(([name, all]) => [name, fc.constantFrom(...all)]),
+  ),
 )
 const contexts = fc
   .sample(context, { numRuns: 10_000, seed: 1, unbiased: true })
@@ -57,7 +59,10 @@ const anyRule: fc.Arbitrary<JsonObject> = fc.record(
 )
 const splitRule = fc.tuple(anyRule, fc.constantFrom(10, 20, 30))
 const anyRules = fc.array(
-  fc.oneof(anyRule, { weight: 3, arbitrary: splitRule.map(([rule, percent]) => ({ ...rule, percent })) }),
+  fc.oneof(anyRule, {
+    weight: 3,
+    arbitrary: splitRule.map(([rule, percent]) => ({ ...rule, percent })),
+  }),
   { maxLength: 5 },
 )
 
@@ -98,7 +103,7 @@ await t.test('the moves between two flags are those of 10,000 users', (t) => {
     fc.property(anyRules, anyRules, fc.boolean(), (one, other, isEdit) =>
       checkMoves(flagOf(one), flagOf(isEdit ? [...other.slice(0, 1), ...one.slice(1)] : other)),
     ),
-    { numRuns: casesOf(12, 300) },
+    { numRuns: casesOf(30) },
   )
   t.end()
 })
@@ -111,7 +116,7 @@ await t.test('a rule that is said to take nobody decides for nobody', (t) => {
       const some = unreached.size === 0 ? [] : contexts.slice(0, 300)
       return some.every((one) => !unreached.has(decidingRuleOf('checkout', flag, one)))
     }),
-    { numRuns: casesOf(30, 1000) },
+    { numRuns: casesOf(100) },
   )
   t.end()
 })
@@ -131,7 +136,7 @@ await t.test('an edit keeps the order of the shares, with as few rules as possib
     ['a share of all takes the rest', of('a'), [share(50, 'b'), share(100, 'a')], ''],
   ]
   for (const [name, before, after, front] of rows) {
-    const added = front.split(' ').flatMap((one) => (one === '' ? [] : share(0, one)))
+    const added = front.split(' ').flatMap((one) => (one === '' ? [] : [share(0, one)]))
     const kept = keepUsers(flagPath, flagOf(before), flagOf(after))
     t.strictSame(kept, flagOf([...added, ...after]), name)
     t.strictSame(keepUsers(rulesPath, before, after), [...added, ...after], 'also in a folder')

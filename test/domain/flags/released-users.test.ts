@@ -1,8 +1,8 @@
 /** Every user keeps the variant that 0.6 gave them. The recording was made with the evaluator of that release. */
-import { readFileSync } from 'node:fs'
 import t from 'tap'
 import type { Json } from '../../../src/core/signing/index.js'
 import { evaluatorOf, User, type Context } from '../../../src/domain/flags/index.js'
+import { readRepositoryFile } from '../../support/repository.js'
 
 interface Recording {
   readonly contexts: readonly Context[]
@@ -11,7 +11,7 @@ interface Recording {
 }
 
 const file = 'test/fixtures/flags-of-0.6.json'
-const { contexts, flags } = JSON.parse(readFileSync(file, 'utf8')) as Recording
+const { contexts, flags } = JSON.parse(readRepositoryFile(file)) as Recording
 
 await t.test('the recorded flags give the recorded variants', (t) => {
   const users = contexts.map((context) => new User(context))

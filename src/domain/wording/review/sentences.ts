@@ -3,6 +3,7 @@ import { isLayoutPath, parseLayout, type Path } from '../../../core/approval/ind
 import {
   describeDocuments,
   describeFlag,
+  flagEffectsOf,
   asFindingMessage,
   type DescriptionContext,
   type DocumentEdit,
@@ -59,7 +60,9 @@ export function flagSentencesOf(item: WrittenDiff): readonly Sentence[] | undefi
       ? { path: item.path, after: { kind: 'value', value: true } as const }
       : item
   const [edit] = editOf(known)
-  return edit && describeFlag(edit)
+  const [said, ...values] = (edit && describeFlag(edit)) ?? []
+  if (edit === undefined || said === undefined) return undefined
+  return [said, ...flagEffectsOf(edit.path, edit).map((text) => ({ text })), ...values]
 }
 
 /** Reports whether the finding only repeats the sentence. */

@@ -43,8 +43,7 @@ function acceptedBy({ match }: Rule): ReadonlyMap<string, readonly Json[]> | und
   return accepted.size === match.length ? accepted : undefined
 }
 
-const conditionsOf = ({ match }: Rule): string =>
-  match.map(jsonOf).sort(compareCodeUnits).join()
+const conditionsOf = ({ match }: Rule): string => match.map(jsonOf).sort(compareCodeUnits).join()
 
 /** Returns the earlier position of each rule: that of an equal one, or else of one with the same variant and attributes. */
 function findPartners(before: Ruled, after: Ruled): readonly (number | undefined)[] {
@@ -85,7 +84,10 @@ function compareRule(before: Rule, after: Rule, { at, ruled }: Place, spell: Spe
   }
   const earlier = acceptedBy(before)
   const later = acceptedBy(after)
-  if ((earlier === undefined || later === undefined) && conditionsOf(before) !== conditionsOf(after))
+  if (
+    (earlier === undefined || later === undefined) &&
+    conditionsOf(before) !== conditionsOf(after)
+  )
     said.push(`rule ${at + 1} is for ${spell.users(after)} instead of ${spell.users(before)}`)
   const edited = [...((earlier && later) ?? [])].filter(
     ([attribute, accepted]) => jsonOf(earlier?.get(attribute)) !== jsonOf(accepted),

@@ -13,7 +13,6 @@ import {
 import { isSame, type Sides } from '../compare-fields.js'
 import { withValues, type Sentence } from '../sentence.js'
 import { compareRules } from './compare-rules.js'
-import { flagEffectsOf } from './flag-effects.js'
 import { Speller } from './speller.js'
 import { wholeFlagClauses } from './whole-flag.js'
 
@@ -58,16 +57,15 @@ export function flagWordsOf(edit: FlagEdit): FlagWords | undefined {
 
 const noRules: Ruled = { rules: [], written: [] }
 
-/** Says what is edited, and then what follows for users. Where the words leave something out, a last sentence has both values. */
+/** Where the words leave something out, a last sentence has both values. */
 export function describeFlag(edit: FlagEdit): readonly Sentence[] | undefined {
   const words = flagWordsOf(edit)
   if (words === undefined) return undefined
   const { name, clauses, isComplete } = words
-  const texts = [`Flag ${name}: ${clauses.join('; ')}.`, ...flagEffectsOf(edit.path, edit)]
-  const said = texts.map((text) => ({ text }))
-  if (isComplete) return said
+  const said = { text: `Flag ${name}: ${clauses.join('; ')}.` }
+  if (isComplete) return [said]
   const rest = { text: 'These words do not say all. The whole difference is:' }
-  return [...said, withValues(rest, edit.before, edit.after)]
+  return [said, withValues(rest, edit.before, edit.after)]
 }
 
 function publicWords(name: string, { before, after }: FlagEdit): FlagWords {

@@ -34,7 +34,9 @@ export function flagEffectsOf(path: string, { before, after }: Sides<Json>): rea
 /** A plain value counts as the variant that has it on the other side. */
 function rulesOf(value: Json | undefined, own?: Ruled, other?: Ruled): Rules | undefined {
   if (own !== undefined) return { rules: own.rules, otherwise: own.flag?.otherwise ?? null }
-  const [same, another] = Object.entries(other?.flag?.variants ?? {}).filter(([, one]) => isSame(one, value))
+  const [same, another] = Object.entries(other?.flag?.variants ?? {}).filter(([, one]) =>
+    isSame(one, value),
+  )
   return same && another === undefined ? { rules: [], otherwise: same[0] } : undefined
 }
 
@@ -81,12 +83,15 @@ function adviseOnOrder(before: Ruled, after: Ruled): readonly string[] {
   const missing = rulesToKeepUsers(before, after)
   if (missing.length > 0) {
     const rules = spell.few(missing, (rule) => spell.value(rule))
-    return [`The shares have another order. To keep users in their variants, begin the rules with ${listed(rules)}.`]
+    return [
+      `The shares have another order. To keep users in their variants, begin the rules with ${listed(rules)}.`,
+    ]
   }
   const isEmpty = ({ match, percent }: Rule): boolean => match.length === 0 && percent === 0
   const count = after.rules.findIndex((rule) => !isEmpty(rule))
   const rest = { ...after, rules: after.rules.slice(count) }
-  const isNew = canonicalText(after.written.slice(0, count)) !== canonicalText(before.written.slice(0, count))
+  const isNew =
+    canonicalText(after.written.slice(0, count)) !== canonicalText(before.written.slice(0, count))
   if (count <= 0 || !isNew || rulesToKeepUsers(before, rest).length === 0) return []
   const first = count === 1 ? 'Rule 1 takes' : `Rules 1 to ${count} take`
   return [`${first} nobody, and ${count === 1 ? 'keeps' : 'keep'} users in their variants.`]
@@ -97,7 +102,9 @@ function describeFaults(ruled: Ruled): readonly string[] {
   const unreached = spell.few(unreachedRulesOf(ruled.rules), (at) => String(at + 1))
   return [
     ...[refusalOfRules(ruled)?.why ?? []].flat(),
-    ...(unreached.length === 0 ? [] : [`No user gets a variant by rule ${listed(unreached, 'or')}.`]),
+    ...(unreached.length === 0
+      ? []
+      : [`No user gets a variant by rule ${listed(unreached, 'or')}.`]),
   ]
 }
 
