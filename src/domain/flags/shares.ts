@@ -3,7 +3,7 @@
  * (docs/reference/readers.md#flags has the algorithm). Two shares grow from opposite ends of the hash range, so that
  * neither takes users from the other while there is room. Each further pair divides the remaining users by a hash of its own.
  */
-import { sha256 } from '../../core/signing/index.js'
+import { sha256Latin1 } from '../../core/signing/index.js'
 import type { Rule } from './flag.js'
 
 export interface Share {
@@ -59,13 +59,12 @@ export function assignmentIn({ shares, left }: Pair, hash: number): Assignment |
   return undefined
 }
 
-const utf8 = new TextEncoder()
-
 export function assign(key: string, targetingKey: string, pairs: readonly Pair[]): Assignment {
   for (const [at, pair] of pairs.entries()) {
     const text = at === 0 ? `${key}\0${targetingKey}` : `${key}\0${targetingKey}\0${at}`
-    const { buffer, byteOffset } = sha256(utf8.encode(text))
-    const assignment = assignmentIn(pair, new DataView(buffer, byteOffset).getUint32(0))
+    const digest = sha256Latin1(text)
+    const hash = [0, 1, 2, 3].reduce((sum, byte) => sum * 256 + digest.charCodeAt(byte), 0)
+    const assignment = assignmentIn(pair, hash)
     if (assignment !== undefined) return assignment
   }
   return unassigned
