@@ -1,6 +1,6 @@
 /** The view of all flags and the page of one, before a real state machine. */
 import t from 'tap'
-import { colours, customers, flagPath, onOff, share } from '../domain/flags/examples.js'
+import { colours, customers, flagPath, keeper, onOff, share } from '../domain/flags/examples.js'
 import type { Json } from '../../src/core/signing/index.js'
 import { hour, json, policy, rule } from '../support/state-machine/harness.js'
 import { checkEveryScreen } from './every-screen.js'
@@ -186,7 +186,7 @@ await t.test('a range for the staff is added in front of a test, whose users sta
   approve(harness, await propose(page))
   const match = [{ attribute: 'app', version: { atLeast: '2.1.0' } }]
   const rules = [{ match, ...share(50, 'green') }, share(20, 'red'), share(20, 'green')]
-  t.same(harness.value(flagPath), colours(share(0, 'red'), ...rules))
+  t.same(harness.value(flagPath), colours(keeper('red'), ...rules))
   t.same(complaints, [])
 })
 

@@ -27,7 +27,8 @@ import {
   valueOf,
   type ProposedOp,
 } from '../../client/api/index.js'
-import { requireLevel } from '../../client/api/internal.js'
+import { requireLevel, withUsersKept } from '../../client/api/internal.js'
+import { isUnderFlags } from '../../domain/flags/index.js'
 import { replacementOf } from '../../domain/wording/review/index.js'
 import { canonicalText, shortCode, type Json } from '../../core/signing/index.js'
 import { commitLinesOfTags } from '../deployments/commit-list.js'
@@ -60,10 +61,14 @@ export async function proposeLinked(
   prefix: string,
   waitMs?: number,
 ): Promise<readonly Awaited[]> {
-  const puts = plainPuts(request)
-  const moved = movedTo(prefix, puts)
+  const given = plainPuts(request)
   const { output } = session
   const client = await session.client()
+  // Both environments get the same flag, with the rules that keep the users of the first.
+  const flags = given.map(({ path }) => path).filter(isUnderFlags)
+  const kept = flags.length === 0 ? given : withUsersKept(request, await readCurrent(client, flags))
+  const puts = plainPuts({ ...request, ops: kept })
+  const moved = movedTo(prefix, puts)
   await requireLevel(client)
   const { clusterId, person } = await session.author()
   const versions = new Versions(

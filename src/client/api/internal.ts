@@ -18,6 +18,7 @@ export {
   requestOfUndoneRollback,
 } from './proposals/inverse.js'
 export { findLeftOut, leftOutTexts, warnOfLeftOut, type LeftOut } from './proposals/left-out.js'
+export { withUsersKept } from './proposals/kept-users.js'
 export { refuseMalformedFlags } from './proposals/malformed-flags.js'
 export { among, isReordered, mergeOrder } from './proposals/merge-order.js'
 export { refusalOfSecrets } from './proposals/plain-secrets.js'

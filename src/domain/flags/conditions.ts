@@ -126,30 +126,32 @@ export function testOf(condition: Condition): (user: User) => boolean {
     const accepted = new Set(condition.values.map(comparable))
     return (user) => user.has(attribute, accepted) !== not
   }
-  const holds = 'bounds' in condition ? rangeTestOf(condition) : textTestOf(condition)
-  return (user) => user.some(attribute, holds) !== not
+  const passes = 'bounds' in condition ? rangeTestOf(condition) : textTestOf(condition)
+  return (user) => passes(user) !== not
 }
 
-function rangeTestOf({ test, bounds }: RangeCondition): (item: unknown) => boolean {
+function rangeTestOf({ attribute, test, bounds }: RangeCondition): (user: User) => boolean {
   const scale = scales[test]
-  const limits = bounds.map(([name, value]) => ({ name, point: scale.read(value) }))
-  return (item) => {
-    const given = scale.read(item)
-    if (given === undefined) return false
-    return limits.every(({ name, point }) => boundTests[name](scale.compare(given, point)))
-  }
+  const { read } = scale
+  const limits = bounds.map(([name, value]) => ({ holds: boundTests[name], point: read(value) }))
+  const isWithin = (given: unknown): boolean =>
+    limits.every(({ holds, point }) => holds(scale.compare(given, point)))
+  return (user) => user.read(attribute, read).some(isWithin)
 }
 
-function textTestOf({ test, values, ignoreCase }: ValuesCondition): (item: unknown) => boolean {
-  const textOf = (value: unknown): string | undefined => {
-    const text = comparable(value)
-    return typeof text !== 'string' ? undefined : ignoreCase ? text.toLowerCase() : text
-  }
-  const parts = values.flatMap((value) => textOf(value) ?? [])
+function exactText(value: unknown): string | undefined {
+  const text = comparable(value)
+  return typeof text === 'string' ? text : undefined
+}
+
+const lowerText = (value: unknown): string | undefined => exactText(value)?.toLowerCase()
+
+function textTestOf(condition: ValuesCondition): (user: User) => boolean {
+  const { attribute, test, values, ignoreCase } = condition
+  const read = ignoreCase ? lowerText : exactText
+  const parts = values.flatMap((value) => read(value) ?? [])
   const whole = new Set(parts)
-  return (item) => {
-    const text = textOf(item)
-    if (text === undefined) return false
-    return test === 'is' ? whole.has(text) : parts.some((part) => textTests[test](text, part))
-  }
+  const fits = (text: string): boolean =>
+    test === 'is' ? whole.has(text) : parts.some((part) => textTests[test](text, part))
+  return (user) => user.read(attribute, read).some(fits)
 }

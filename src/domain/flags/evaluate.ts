@@ -2,7 +2,7 @@
 import type { Json } from '../../core/signing/index.js'
 import { testOf } from './conditions.js'
 import { hasVariants, readTargeted, type Rule, type Targeted } from './flag.js'
-import { assign, isWhole, orderOf, pairsOf, ruleFor, sharesOf } from './shares.js'
+import { assign, isWhole, needsKey, orderOf, pairsOf, ruleFor, sharesOf } from './shares.js'
 import { User, type Context } from './user.js'
 
 export type Evaluated =
@@ -52,9 +52,7 @@ function ruleChooserOf(key: string, targeted: Targeted): (user: User) => Chosen 
   const order = orderOf(rules)
   return (user) => {
     const matching = rules.filter(({ tests }) => tests.every((holds) => holds(user)))
-    const first = matching.find(({ percent }) => percent !== 0)
-    if (first === undefined) return 'no rule'
-    if (isWhole(first)) return first
+    if (!needsKey(matching)) return matching.find(isWhole) ?? 'no rule'
     if (user.targetingKey === undefined) return 'no key'
     const pairs = pairsOf(sharesOf(order, matching))
     return ruleFor(matching, assign(key, user.targetingKey, pairs)) ?? 'no rule'

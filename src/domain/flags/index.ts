@@ -14,7 +14,14 @@ export type { Rule, Targeted } from './flag.js'
 export { joinFolder, type KnownValues } from './folder.js'
 export { keepUsers, rulesToKeepUsers } from './keep-users.js'
 export { findMalformed, foldersAround, type MalformedFlag } from './malformed.js'
-export { movesOf, shortfallsOf, unreachedRulesOf, type Move, type Rules } from './moves.js'
+export {
+  movesOf,
+  newlySplitOf,
+  shortfallsOf,
+  unreachedRulesOf,
+  type Move,
+  type Rules,
+} from './moves.js'
 export {
   flagKeyOf,
   flagsAmong,
@@ -25,7 +32,14 @@ export {
   publicFlagAt,
   rulesPathOf,
 } from './places.js'
-export { isForAll, onlyVariantOf, readRuled, withRules, type Ruled } from './ruled.js'
+export {
+  isForAll,
+  isPlaceKeeper,
+  onlyVariantOf,
+  readRuled,
+  withRules,
+  type Ruled,
+} from './ruled.js'
 export { atPercent, isStepOf, stepOf, stepsAmong, type Step } from './steps.js'
 export { killVariantOf, toggleOf, type Toggle } from './toggle.js'
 export { User, type Context } from './user.js'

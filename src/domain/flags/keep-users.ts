@@ -1,11 +1,11 @@
 /**
  * Keeps users in their variants when a flag is edited. A variant's users follow from its place in the order of the
- * shares, so rules at 0 % in front restore that order. They take nobody, and every version of a reader knows them.
+ * shares, so rules in front that match nobody restore that order. Every version of a reader knows them.
  */
 import { compareCodeUnits, type Json, type JsonObject } from '../../core/signing/index.js'
 import type { Rule } from './flag.js'
 import { shortfallsOf } from './moves.js'
-import { readRuled, withRules, type Ruled } from './ruled.js'
+import { placeKeeperOf, readRuled, withRules, type Ruled } from './ruled.js'
 import { isSplit, orderOf } from './shares.js'
 
 /** Returns `after` itself if it needs nothing, or if nothing helps. */
@@ -32,7 +32,7 @@ export function rulesToKeepUsers(before: Ruled, after: Ruled): readonly JsonObje
   // Where shares add up to more than 100, the order also decides which of them gives way.
   const isShort = (all: readonly Rule[]): boolean => shortfallsOf(all)?.length !== 0
   if (isShort([...rules, ...after.rules]) && !isShort(after.rules)) return []
-  return front.map((variant) => ({ percent: 0, variant }))
+  return front.map(placeKeeperOf)
 }
 
 /** The place of a variant that has lost its rules goes to a new one, or else is kept empty. */

@@ -1,4 +1,5 @@
 /** Divides all values that an attribute can have into kinds, so that no condition tells two of one kind apart. */
+import { groupedBy } from '../../base/grouped-by.js'
 import type { Json } from '../../core/signing/index.js'
 import { isExact, isOneOf, testOf, type Condition } from './conditions.js'
 import { scales } from './scales.js'
@@ -14,83 +15,113 @@ export interface Kind {
 /** Counts work in tests of a condition, and returns false once it is too much. */
 export type Spend = (steps: number) => boolean
 
-/** The first kind includes users without the attribute. Returns undefined if it takes too long. */
+/** The conditions whose tests a value passes, before `not` is applied. */
+type Passed = ReadonlySet<Condition>
+
+/**
+ * No value is missed, but a kind may be empty. The first includes users without the attribute. Returns undefined if it
+ * takes too long, or if a listed value is not plain: readers replace the mapping of a secret.
+ */
 export function kindsOf(
   attribute: string,
   conditions: readonly Condition[],
   spend: Spend,
 ): readonly Kind[] | undefined {
-  const listed = conditions.flatMap((one) => (isExact(one) ? one.values : [])).filter(isPlain)
-  const isListed = new Set(listed.map(comparable))
-  const others = conditions.filter((one) => !isExact(one))
-  const examples = [...examplesOf(others)].filter((one) => !isListed.has(comparable(one)))
+  const listed = conditions.flatMap((one) => (isExact(one) ? one.values : []))
+  if (listed.some((value) => typeof value === 'object' && value !== null)) return undefined
   const members = new Map(listed.map((value) => [comparable(value), value]))
-  const cost = conditions.length + partsIn(others, 'startsWith', 'endsWith', 'contains').length
-  if (!spend((examples.length + members.size) * cost)) return undefined
-  const tests = conditions.map(testOf)
+  const unlisted = combinationsOf(
+    conditions.filter((one) => !isExact(one)),
+    spend,
+  )
+  if (unlisted === undefined || !spend((unlisted.length + members.size) * costOf(conditions)))
+    return undefined
+  const passedBy = passesOf(attribute, conditions)
   const kinds = new Map<string, Kind & { readonly values: Json[] }>()
-  const valuesLike = (value: unknown): Json[] => {
-    const user = new User({ [attribute]: value })
-    const results = tests.map((holds) => holds(user))
-    const key = results.map(Number).join('')
+  const valuesLike = (passed: Passed): Json[] => {
+    const key = conditions.map((one) => Number(passed.has(one))).join('')
     const kind = kinds.get(key) ?? {
-      meets: new Set(conditions.filter((_, at) => results[at])),
+      meets: new Set(conditions.filter((one) => passed.has(one) !== one.not)),
       values: [],
     }
     kinds.set(key, kind)
     return kind.values
   }
-  examples.forEach(valuesLike)
-  for (const value of members.values()) valuesLike(value).push(value)
+  for (const passed of unlisted) valuesLike(passed)
+  for (const value of members.values()) valuesLike(passedBy(value)).push(value)
   return [...kinds.values()]
 }
 
-/** No attribute equals a list, a mapping, or a number that has lost digits. */
-const isPlain = (value: Json): boolean => value === null || typeof comparable(value) === 'string'
+function passesOf(attribute: string, conditions: readonly Condition[]): (value: unknown) => Passed {
+  const tests = conditions.map(testOf)
+  return (value) => {
+    const user = new User({ [attribute]: value })
+    return new Set(conditions.filter((one, at) => tests[at]?.(user) !== one.not))
+  }
+}
 
-const partsIn = (conditions: readonly Condition[], ...tests: readonly string[]): string[] =>
-  conditions.flatMap((one) =>
-    'values' in one && tests.includes(one.test) ? one.values.filter(isPlain).map(String) : [],
+/** Comparing two versions takes about as long as this many lookups. */
+const stepsOfRange = 20
+
+/** What it takes to test one value. */
+function costOf(conditions: readonly Condition[]): number {
+  const own = (one: Condition): number => {
+    if ('bounds' in one) return stepsOfRange
+    const { values } = one
+    return isExact(one) ? 1 : values.reduce<number>((sum, part) => sum + sizeOf(part), 1)
+  }
+  return conditions.reduce((sum, one) => sum + own(one), 1)
+}
+
+const sizeOf = (part: Json): number => 1 + (typeof part === 'string' ? part.length / 16 : 0)
+
+/**
+ * Returns the ways in which a value can pass these tests. Within one family, a few examples show all of them. Families
+ * are taken to be independent, unless one test follows from another.
+ */
+function combinationsOf(tests: readonly Condition[], spend: Spend): readonly Passed[] | undefined {
+  const familyOf = (one: Condition): unknown =>
+    one.test === 'contains' ? one : `${one.test} ${'values' in one && one.ignoreCase}`
+  const examples = tests.reduce((sum, one) => sum + examplesOf(one).length, 0)
+  if (!spend(2 * examples * costOf(tests))) return undefined
+  const consequences = new Map(tests.map((one) => [one, consequencesOf(one, tests)]))
+  const known = new Set<Condition>()
+  const isPossible = (passed: Passed): boolean =>
+    [...passed].every((one) =>
+      consequences.get(one)?.every((other) => passed.has(other) || !known.has(other)),
+    )
+  let all: readonly Passed[] = [new Set()]
+  for (const family of groupedBy(tests, familyOf).values()) {
+    const found = [undefined, ...family.flatMap(examplesOf)].map(
+      passesOf(family[0]?.attribute ?? '', family),
+    )
+    const ways = new Map(found.map((one) => [family.map((test) => one.has(test)).join(), one]))
+    if (!spend(all.length * ways.size * costOf(tests))) return undefined
+    for (const one of family) known.add(one)
+    all = all
+      .flatMap((earlier) => Array.from(ways.values(), (way) => new Set([...earlier, ...way])))
+      .filter(isPossible)
+  }
+  return all
+}
+
+function examplesOf(condition: Condition): readonly unknown[] {
+  if ('values' in condition) return condition.values
+  const scale = scales[condition.test]
+  return condition.bounds.flatMap(([, bound]) => [bound, ...scale.around(scale.read(bound))])
+}
+
+/** Returns the tests of texts that pass whenever this one does. */
+function consequencesOf(test: Condition, all: readonly Condition[]): readonly Condition[] {
+  if (!('values' in test)) return []
+  const wider = all.filter(
+    (other) =>
+      'values' in other &&
+      (other.ignoreCase || !test.ignoreCase) &&
+      (other.test === test.test || other.test === 'contains' || test.test === 'is'),
   )
-
-/** More combinations of beginnings and ends would take longer than any caller waits. */
-const examplesMax = 20_000
-
-/** Yields a value for each way in which these conditions can hold together, beginning with none. */
-function* examplesOf(conditions: readonly Condition[]): Generator {
-  yield undefined
-  for (const condition of conditions) {
-    if (!('bounds' in condition)) continue
-    const scale = scales[condition.test]
-    for (const [, bound] of condition.bounds) yield* [bound, ...scale.around(scale.read(bound))]
-  }
-  const spellings = (test: string): readonly string[] => [
-    ...new Set(
-      conditions.flatMap((one) =>
-        partsIn([one], test).flatMap((part) =>
-          'ignoreCase' in one && one.ignoreCase
-            ? [part, part.toLowerCase(), part.toUpperCase()]
-            : part,
-        ),
-      ),
-    ),
-  ]
-  yield* spellings('is')
-  // A text can contain a part of each of several conditions.
-  let middles = ['', ...spellings('contains')]
-  for (const [first] of conditions.map((one) => partsIn([one], 'contains'))) {
-    if (first !== undefined && middles.length < examplesMax)
-      middles = [...middles, ...middles.map((middle) => `${middle}\0${first}`)]
-  }
-  const ends = ['', ...spellings('endsWith')]
-  let count = 0
-  for (const start of ['', ...spellings('startsWith')]) {
-    for (const middle of middles) {
-      if (count > examplesMax) return
-      count += ends.length
-      yield* ends.map((end) => `${start}\0${middle}\0${end}`)
-    }
-  }
+  const passed = test.values.map(passesOf(test.attribute, wider))
+  return wider.filter((other) => passed.every((one) => one.has(other)))
 }
 
 /** Returns conditions that pick exactly the chosen kinds. All in one list must hold, and any list will do. */

@@ -6,6 +6,7 @@ import {
   assignmentIn,
   isSplit,
   isWhole,
+  needsKey,
   orderOf,
   pairsOf,
   ruleFor,
@@ -51,6 +52,14 @@ export function movesOf(
     const real = rounded.filter(({ percent }) => percent > 0)
     return real.length === 0 ? undefined : real
   })
+}
+
+/** Returns the audiences whose variant now depends on the targeting key, and did not before. */
+export function newlySplitOf(before: Rules, after: Rules): readonly Audience<true>[] {
+  const audiences = audiencesOf([before.rules, after.rules], ([earlier = [], later = []]) =>
+    needsKey(later) && !needsKey(earlier) ? true : undefined,
+  )
+  return audiences ?? []
 }
 
 /** The shares add up to more than 100, so a variant has fewer users than its rule says. */

@@ -33,6 +33,18 @@ export function withRules(value: Json, rules: readonly JsonObject[]): Json {
   return hasVariants(value) ? { ...value, rules } : rules
 }
 
+/** Returns a rule that gives a variant its place among the shares. It takes nobody, even if its percentage is raised. */
+export const placeKeeperOf = (variant: string): JsonObject => ({
+  match: { nobody: [] },
+  percent: 0,
+  variant,
+})
+
+export function isPlaceKeeper({ match: [only, other], percent }: Rule): boolean {
+  const isEmpty = only?.test === 'is' && !only.not && only.values.length === 0
+  return isEmpty && only.attribute === 'nobody' && other === undefined && percent === 0
+}
+
 export const isForAll = ({ match, percent }: Rule): boolean =>
   match.length === 0 && percent === undefined
 

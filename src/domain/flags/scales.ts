@@ -7,7 +7,7 @@ export interface Scale<Point = unknown> {
   /** Completes "must be ...". */
   readonly boundText: string
   /** Reads an attribute. Returns undefined for one of another kind. */
-  read(value: unknown): Point | undefined
+  readonly read: (value: unknown) => Point | undefined
   /** A bound must leave no doubt, so it has fewer spellings than an attribute. */
   isBound(value: unknown): boolean
   compare(a: Point, b: Point): number

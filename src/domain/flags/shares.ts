@@ -75,6 +75,12 @@ export const isWhole = ({ percent = 100 }: Rule): boolean => percent === 100
 /** Reports whether it depends on the targeting key if the rule takes a user. */
 export const isSplit = ({ percent = 100 }: Rule): boolean => percent > 0 && percent < 100
 
+/** Reports whether a user with these rules gets a variant only with a targeting key. */
+export function needsKey(matching: readonly Rule[]): boolean {
+  const first = matching.find(({ percent }) => percent !== 0)
+  return first !== undefined && isSplit(first)
+}
+
 /** Returns the first of the matching rules that takes a user with this assignment. */
 export function ruleFor<Some extends Rule>(
   matching: readonly Some[],

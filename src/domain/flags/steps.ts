@@ -1,7 +1,7 @@
 /** A step is a flag at one percentage. The steps of a flag differ only in the `percent` of one rule. */
 import { canonicalText, type Json } from '../../core/signing/index.js'
 import { hasVariants, type Rule } from './flag.js'
-import { isForAll, readRuled, withRules, type Ruled } from './ruled.js'
+import { isForAll, isPlaceKeeper, readRuled, withRules, type Ruled } from './ruled.js'
 
 export interface Step extends Ruled {
   readonly value: Json
@@ -10,9 +10,12 @@ export interface Step extends Ruled {
   readonly percent: number
 }
 
+const isShare = (rule: Rule | undefined): boolean =>
+  rule?.percent !== undefined && !isPlaceKeeper(rule)
+
 /** Returns the positions of the rules that a percentage could mean. It means one only if there is no other. */
 export function stepRulesOf(rules: readonly Rule[]): readonly number[] {
-  const shares = [...rules.keys()].filter((at) => rules[at]?.percent !== undefined)
+  const shares = [...rules.keys()].filter((at) => isShare(rules[at]))
   const general = shares.filter((at) => rules[at]?.match.length === 0)
   return shares.length > 1 && general.length > 0 ? general : shares
 }

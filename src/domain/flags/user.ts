@@ -3,12 +3,13 @@
 /** The attributes of a user, including `targetingKey`. */
 export type Context = Readonly<Record<string, unknown>>
 
-/** A context whose lists are read once, however many rules and flags ask for them. */
+/** A context whose attributes are read once, however many rules and flags ask for them. */
 export class User {
   /** Undefined if the context has none. */
   readonly targetingKey: string | undefined
   readonly #context: Context
   #items: Map<string, ReadonlySet<unknown>> | undefined
+  #read: Map<string, Map<unknown, readonly unknown[]>> | undefined
 
   constructor(context: Context) {
     const given = context['targetingKey']
@@ -29,10 +30,16 @@ export class User {
     return [...(isFewer ? items : accepted)].some((item) => many.has(item))
   }
 
-  /** The same for any test. */
-  some(attribute: string, holds: (item: unknown) => boolean): boolean {
+  /** Returns what `read` makes of the attribute, or of each item of a list. `read` must be the same function each time. */
+  read<Item>(attribute: string, read: (item: unknown) => Item | undefined): readonly Item[] {
+    this.#read ??= new Map()
+    const byReader = this.#read.get(attribute) ?? new Map<unknown, readonly unknown[]>()
     const given = this.#context[attribute]
-    return Array.isArray(given) ? given.some((item) => holds(item)) : holds(given)
+    const items =
+      byReader.get(read) ??
+      [...new Set(Array.isArray(given) ? given : [given])].flatMap((item) => read(item) ?? [])
+    this.#read.set(attribute, byReader.set(read, items))
+    return items as readonly Item[]
   }
 }
 

@@ -107,9 +107,14 @@ export function problemOfConditions(rows: readonly ConditionDraft[]): string | u
   const listing = rows.filter(({ comparison }) => comparison === isOneOf)
   if (new Set(listing.map(({ attribute }) => attribute.trim())).size < listing.length)
     return 'Name each attribute once, and list all its values there.'
-  const doubtful = listing.flatMap(({ values }) => splitValues(values)).find(looksLikeTest)
+  const doubtful = rows
+    .filter(({ comparison }) => comparison.test === 'is')
+    .flatMap(({ values, written }) =>
+      splitValues(values).filter((one) => ![written].flat().includes(one)),
+    )
+    .find(looksLikeTest)
   if (doubtful !== undefined)
-    return `${escapeLine(doubtful)} would match only exactly this text. Choose another comparison than "${isOneOf.label}".`
+    return `${escapeLine(doubtful)} would match only exactly this text. Choose another comparison.`
   for (const row of rows) {
     const read = readCondition(conditionOf(row))
     if (typeof read === 'string') return `For ${escapeLine(row.attribute.trim())}, ${read}.`

@@ -1,5 +1,5 @@
 /** One flag in one environment, the proposal of a toggle or step for it, or the form for a new one. */
-import { useState } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import type { Json } from '../../core/signing/index.js'
 import { flagKeyOf, hasVariants, readRuled } from '../../domain/flags/index.js'
 import { flagEffectsOf, flagWordsOf } from '../../domain/wording/documents/index.js'
@@ -81,6 +81,10 @@ function Summary({
   readonly otherwise: string
 }) {
   const words = flagWordsOf({ path, before, after: value })
+  const effects = useMemo(
+    () => flagEffectsOf(path, { before, after: value }),
+    [path, before, value],
+  )
   return (
     <>
       <p class="flag-summary">
@@ -88,7 +92,7 @@ function Summary({
           ? escapeLine(otherwise)
           : `Flag ${words.name}: ${words.clauses.join('; ')}.`}
       </p>
-      {flagEffectsOf(path, { before, after: value }).map((text) => (
+      {effects.map((text) => (
         <p key={text}>{text}</p>
       ))}
     </>

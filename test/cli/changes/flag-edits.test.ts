@@ -1,7 +1,7 @@
 /** Editing the rules of a flag with `propose`. */
 import t from 'tap'
 import type { Json } from '../../../src/core/signing/index.js'
-import { colours, customers, flagPath, onOff, share } from '../../domain/flags/examples.js'
+import { colours, customers, flagPath, keeper, onOff, share } from '../../domain/flags/examples.js'
 import { shopTeam } from '../standing/shop-team.js'
 
 const set = (value: Json): string[] => ['--set', `${flagPath}=${JSON.stringify(value)}`]
@@ -14,7 +14,7 @@ await t.test('a rule for the staff moves nobody else, and the review says so', a
   const staff = { match: { staff: true }, ...share(50, 'green') }
   const changeId = await carry('propose --title Staff', ...set(colours(staff, ...test)))
   await pass(20 * 60_000)
-  t.same(await valueOf('flags/checkout'), colours(share(0, 'red'), staff, ...test))
+  t.same(await valueOf('flags/checkout'), colours(keeper('red'), staff, ...test))
   const review = (await said(`show ${changeId}`)).replace(/\s+/g, ' ')
   t.match(review, '30 % of users with staff true move from grey to green.')
   t.equal(review.split('move from').length, 2)

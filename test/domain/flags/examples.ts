@@ -16,6 +16,10 @@ export const colours = (...rules: readonly JsonObject[]): JsonObject => ({
   rules,
 })
 export const share = (percent: number, variant = 'on'): JsonObject => ({ percent, variant })
+export const keeper = (variant: string): JsonObject => ({
+  match: { nobody: [] },
+  ...share(0, variant),
+})
 export const customers = (...customer: readonly Json[]): JsonObject => ({
   match: { customer },
   variant: 'on',

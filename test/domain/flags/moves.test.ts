@@ -6,6 +6,7 @@ import {
   decidingRuleOf,
   evaluatorOf,
   keepUsers,
+  meaningOfWord,
   movesOf,
   readRuled,
   testOf,
@@ -14,10 +15,10 @@ import {
   type Targeted,
 } from '../../../src/domain/flags/index.js'
 import { casesOf } from '../../support/property-seed.js'
-import { flagPath, rulesPath, share } from './examples.js'
+import { flagPath, keeper, rulesPath, share } from './examples.js'
 
 const attributes: Readonly<Record<string, readonly unknown[]>> = {
-  country: ['de', 'at', 'DE', 'fr', undefined],
+  country: ['de', 'at', 'DE', 'De', 'fr', undefined],
   email: ['a@acme.com', 'test-a@ACME.com', 'test-b@x.org', 'c@x.org', undefined],
   app: ['1.9.0', '2.0.0', '2.5.0', '3.0.0', undefined],
   staff: [true, undefined],
@@ -43,6 +44,9 @@ const condition = fc
       { attribute: 'email', is: 'a@acme.com' },
       { attribute: 'app', version: { atLeast: '2', below: '3' } },
       { attribute: 'app', version: { above: '2' } },
+      { attribute: 'email', contains: ['acme', 'x.'] },
+      { attribute: 'email', endsWith: '@acme.com' },
+      { attribute: 'app', startsWith: '2.5' },
       { attribute: 'staff', is: true },
     ),
     fc.constantFrom(false, false, true),
@@ -136,14 +140,24 @@ await t.test('an edit keeps the order of the shares, with as few rules as possib
     ['a share of all takes the rest', of('a'), [share(50, 'b'), share(100, 'a')], ''],
   ]
   for (const [name, before, after, front] of rows) {
-    const added = front.split(' ').flatMap((one) => (one === '' ? [] : [share(0, one)]))
+    const added = front.split(' ').flatMap((one) => (one === '' ? [] : [keeper(one)]))
     const kept = keepUsers(flagPath, flagOf(before), flagOf(after))
     t.strictSame(kept, flagOf([...added, ...after]), name)
     t.strictSame(keepUsers(rulesPath, before, after), [...added, ...after], 'also in a folder')
     t.equal(keepUsers(flagPath, flagOf(before), kept), kept, 'once is enough')
   }
   const deleted = keepUsers(flagPath, flagOf(of('a', 'b')), flagOf(of('b'), ['b']))
-  t.strictSame(deleted, flagOf([share(0, 'none'), ...of('b')], ['b']), 'a deleted variant')
+  t.strictSame(deleted, flagOf([keeper('none'), ...of('b')], ['b']), 'a deleted variant')
+  t.end()
+})
+
+await t.test('a percentage never means a rule that keeps a place', (t) => {
+  const pro = { match: { plan: 'pro' }, ...share(10, 'b') }
+  const value = keepUsers(flagPath, flagOf([share(20, 'a'), pro]), flagOf([pro]))
+  t.strictSame(meaningOfWord({ path: flagPath, value, flag: read(value) }, '25%', '25%'), {
+    kind: 'value',
+    value: flagOf([keeper('a'), { ...pro, percent: 25 }]),
+  })
   t.end()
 })
 

@@ -9,12 +9,16 @@ export function withUsersKept(
   { entries }: CurrentEntries,
 ): ProposalRequest['ops'] {
   const old = new Set(copied)
-  const deleted = ops.flatMap(({ action, path }) => (action === 'delete' ? path : []))
+  const losesVariants = (folder: string): boolean =>
+    ops.some(
+      ({ action, path }) =>
+        path === `${folder}/variants` || (action === 'delete' && path.startsWith(`${folder}/`)),
+    )
   return ops.map((op) => {
     if (!('value' in op) || !isUnderFlags(op.path) || old.has(op.path)) return op
     // A list of rules does not show which variants are left, and an added rule must name one.
     const folder = flagOfRulesPath(op.path)
-    if (folder !== undefined && deleted.some((path) => path.startsWith(`${folder}/`))) return op
+    if (folder !== undefined && losesVariants(folder)) return op
     return { ...op, value: keepUsers(op.path, valueIn(entries.get(op.path)?.content), op.value) }
   })
 }

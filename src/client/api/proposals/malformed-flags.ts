@@ -42,7 +42,10 @@ export async function refuseMalformedFlags(
   const written = new Set(entered)
   for (const { path, value } of writes) {
     const ruled = written.has(path) ? readRuled(path, value) : undefined
-    const refusal = ruled && refusalOfRules(ruled)
+    if (ruled === undefined || refusalOfRules(ruled) === undefined) continue
+    const beside = await readFolder(source, path.slice(0, path.lastIndexOf('/')))
+    const before = valueIn(beside?.find((one) => one.path === path)?.content)
+    const refusal = refusalOfRules(ruled, readRuled(path, before))
     if (refusal !== undefined) throw badInput(`${path}: ${refusal.why}`, refusal.next)
   }
   const folders = [...groupedBy(foldersAround(entered), flagsFolderOf)].flatMap(

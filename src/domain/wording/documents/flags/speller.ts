@@ -1,6 +1,12 @@
 /** Puts the names and values of a flag into our sentences, and remembers whether it has left anything out. */
 import { canonicalText, type Json } from '../../../../core/signing/index.js'
-import type { BoundName, Condition, Rule, Ruled } from '../../../flags/index.js'
+import {
+  isPlaceKeeper,
+  type BoundName,
+  type Condition,
+  type Rule,
+  type Ruled,
+} from '../../../flags/index.js'
 import { listed } from '../sentence.js'
 
 const textLengthMax = 80
@@ -100,6 +106,8 @@ export class Speller {
 
   /** `share` takes the place of the rule's own percentage. */
   rule(rule: Rule, isPast = false, share = shareOf(rule)): string {
+    if (isPlaceKeeper(rule))
+      return `${this.name(rule.variant)} only ${isPast ? 'kept' : 'keeps'} its place among the shares`
     const all = rule.match.length === 0 ? 'all ' : ''
     const who = `${share === undefined ? all : `${share} of `}${this.users(rule)}`
     return `${who} ${this.gets(rule.variant, isPast)}`
