@@ -1,5 +1,5 @@
 /** The configuration as a service sees it. */
-import { isLayoutPath, listOfPart } from '../../core/approval/index.js'
+import { isLayoutPath, listOfPart, type LayoutPlace } from '../../core/approval/index.js'
 import { copyJson } from '../../base/copy-json.js'
 import { CountersignError } from '../../base/errors.js'
 import { covers, type Reads } from '../../base/prefixes.js'
@@ -245,6 +245,22 @@ export class LiveConfig implements Config, FreshnessEvents {
     return this.#inFull(name).map((spelled) =>
       spelled.endsWith('/') ? `${names.pathOf(spelled.slice(0, -1))}/` : names.pathOf(spelled),
     )
+  }
+
+  /** Returns the one name, without escapes, of what `spelled` finds under `folder`. That ends in "/". */
+  nameOf(folder: string, spelled: string): string {
+    if (/^[\w./-]*$/.test(spelled)) return spelled
+    const path = this.#settingPathOf(folder + spelled)
+    const own = this.pathsOf(folder).find((one) => path.startsWith(one))
+    const names = this.#namesNow()
+    // A name may come from a request, so one that finds nothing gets no further work.
+    if (own === undefined || !names.isStored(path)) return spelled
+    return names.nameOf(own.slice(0, -1), path)
+  }
+
+  /** What the layout of an imported file says about a setting. */
+  placeOf(name: string): LayoutPlace {
+    return this.#namesNow().placeOf(this.#settingPathOf(name))
   }
 
   async close(): Promise<void> {

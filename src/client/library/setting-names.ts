@@ -1,5 +1,5 @@
 /** Finds a setting by the name that it has in an imported file. `import` escapes names, and stores a mapping as a folder. */
-import { isLayoutPath, isPath, segmentsOfName } from '../../core/approval/index.js'
+import { isLayoutPath, isPath, parseLayout, placeOf, segmentsOfName, stepsTo, type Layout, type LayoutPlace, type Layouts } from '../../core/approval/index.js'
 import { hasPlaceholder, joinParts } from '../../domain/formats/settings/sealed-parts.js'
 import { isEmptyMapping, jsonOf, layoutPathsOver } from '../../domain/formats/settings/tree.js'
 import type { Json } from '../../core/signing/index.js'
@@ -20,6 +20,7 @@ export class SettingNames {
   readonly #values: ValuesView
   readonly #mappings = new Map<string, VersionedValue | undefined>()
   readonly #joined = new WeakMap<VersionedValue, VersionedValue>()
+  readonly #layouts = new WeakMap<VersionedValue, Layout | undefined>()
   #folders: ReadonlyMap<string, readonly string[]> | undefined
 
   constructor(values: ValuesView) {
@@ -34,6 +35,18 @@ export class SettingNames {
     if (isPath(spelled)) return spelled
     const found = parts.length > searchedPartsMax ? undefined : this.#search('', parts.slice(1))
     return found ?? parts.flatMap((part) => (part === '' ? part : segmentsOfName(part))).join('/')
+  }
+
+  /** The reverse of {@link pathOf}: the name of `path` under `folder`, which has no final slash. */
+  nameOf(folder: string, path: string): string {
+    const layouts = this.#layoutsOver(path)
+    return stepsTo(path, folder, placeOf(folder, layouts), layouts)
+      .map(({ name }) => name)
+      .join('/')
+  }
+
+  placeOf(path: string): LayoutPlace {
+    return placeOf(path, this.#layoutsOver(path))
   }
 
   /** True for a value, and for a folder that has one. */
@@ -97,6 +110,18 @@ export class SettingNames {
       if (found !== undefined) return found
     }
     return undefined
+  }
+
+  #layoutsOver(path: string): Layouts {
+    return new Map(
+      layoutPathsOver(path).flatMap((at) => {
+        const stored = this.#values.get(at)
+        if (stored === undefined) return []
+        if (!this.#layouts.has(stored)) this.#layouts.set(stored, parseLayout(stored.value))
+        const layout = this.#layouts.get(stored)
+        return layout === undefined ? [] : [[at, layout] as const]
+      }),
+    )
   }
 
   #pathsIn(folder: string): readonly string[] {

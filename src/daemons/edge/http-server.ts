@@ -10,6 +10,7 @@ import {
   addConfigRoutes,
   addFailures,
   addReportRoute,
+  answerOneAtATime,
   answerTlsToo,
   followRequests,
   limitJsonBodies,
@@ -68,6 +69,7 @@ export function createEdgeServer(options: {
     ajv: { customOptions: { removeAdditional: false } },
   })
   server.server.maxConnections = connectionsMax
+  answerOneAtATime(server)
   followRequests(server)
   addSecurityHeaders(server)
   if (options.tls !== undefined) answerTlsToo(server, options.tls)

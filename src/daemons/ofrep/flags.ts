@@ -1,42 +1,73 @@
 /** Finds the flags in one state of the values. It asks the library, so that every language finds what Node.js does. */
 import { CountersignError } from '../../base/errors.js'
-import { isObject } from '../../base/unknown-json.js'
-import type { ConfigValues } from '../../client/library/index.js'
-import { nameOfSegment } from '../../core/approval/index.js'
+import { isObject, membersOf } from '../../base/unknown-json.js'
+import type { LiveConfig } from '../../client/library/config.js'
+import type { LayoutPlace } from '../../core/approval/index.js'
 import { canonicalText, type Json } from '../../core/signing/index.js'
 import {
   evaluatorOf,
   flagsFolder,
   hasVariants,
   publicFlagsFolder,
-  type Evaluator,
+  type Evaluated,
 } from '../../domain/flags/index.js'
+import { servedFlagOf, type ServedFlag, type Wording } from './answers.js'
 
 export interface Flags {
-  find(key: string): Evaluator | undefined
-  all(): ReadonlyMap<string, Evaluator>
+  /** `key` may be escaped as in a path. */
+  find(key: string): ServedFlag | undefined
+  all(): Iterable<ServedFlag>
 }
 
 /** For a program that may read the flags themselves. */
-export function allFlagsIn(config: ConfigValues): Flags {
-  let known: ReadonlyMap<string, Evaluator> | undefined
-  const all = (): ReadonlyMap<string, Evaluator> =>
+export function allFlagsIn(config: LiveConfig): Flags {
+  let known: ReadonlyMap<string, ServedFlag> | undefined
+  const all = (): ReadonlyMap<string, ServedFlag> =>
     (known ??= new Map(
       Array.from(flagsUnder(config, '', config.get(flagsFolder.slice(0, -1), {})), (found) => [
         found.key,
-        evaluatorOf(found.key, found.flag),
+        serve(config, found.key, found.flag),
       ]),
     ))
-  const findOtherSpelling = (key: string): Evaluator | undefined => {
+  // Values that form no tree have no list, but each of them can still be read.
+  const findUnlisted = (key: string): ServedFlag | undefined => {
     const flag = flagAt(config, key)
-    return flag === undefined ? undefined : evaluatorOf(key, flag)
+    return flag === undefined ? undefined : serve(config, key, flag)
   }
-  return { all, find: (key) => all().get(key) ?? findOtherSpelling(key) }
+  return {
+    all: () => all().values(),
+    find(spelled) {
+      const key = all().has(spelled) ? spelled : config.nameOf(flagsFolder, spelled)
+      return all().get(key) ?? findUnlisted(key)
+    },
+  }
+}
+
+function serve(
+  config: LiveConfig,
+  key: string,
+  flag: Json,
+  shown: Wording['shown'] = (found) => found,
+): ServedFlag {
+  return servedFlagOf(key, evaluatorOf(key, flag), { isFloat: isFloat(config, key, flag), shown })
+}
+
+/** Values are stored without the difference between 1 and 1.0. Another variant tells it, or the layout of an imported file. */
+function isFloat(config: LiveConfig, key: string, flag: Json): boolean {
+  const place = (): LayoutPlace => config.placeOf(flagsFolder + key)
+  if (!hasVariants(flag))
+    return typeof flag === 'number' && place().mark('float', flag) !== undefined
+  return Object.entries(membersOf(flag['variants'])).some(
+    ([name, value]) =>
+      typeof value === 'number' &&
+      (!Number.isInteger(value) ||
+        place().member('variants').member(name).mark('float', value) !== undefined),
+  )
 }
 
 /** A folder is a flag, and so is all that is in it, unless the folder has `variants`. */
 function* flagsUnder(
-  config: ConfigValues,
+  config: LiveConfig,
   start: string,
   folder: Json,
 ): Generator<{ readonly key: string; readonly flag: Json }> {
@@ -49,7 +80,7 @@ function* flagsUnder(
   }
 }
 
-function flagAt(config: ConfigValues, key: string): Json | undefined {
+function flagAt(config: LiveConfig, key: string): Json | undefined {
   try {
     return config.get(flagsFolder + key)
   } catch (thrown) {
@@ -66,20 +97,24 @@ export type MayPublish = (
 
 /** For anybody: only the flags that are marked as public, and of those only results. `content` changes when one of them does. */
 export function publicFlagsIn(
-  config: ConfigValues,
+  config: LiveConfig,
   mayPublish: MayPublish,
 ): Flags & { readonly content: string } {
   const marks = config.pathOf(publicFlagsFolder)
   const marked = [...config.list(publicFlagsFolder)].flatMap(([rest, mark]) => {
-    const key = rest.split('/').map(nameOfSegment).join('/')
+    const key = config.nameOf(flagsFolder, rest)
     // `pathOf` would take a final slash for that of a folder, and name another path than the flag's.
     const value = mark === true && !key.endsWith('/') ? flagAt(config, key) : undefined
     if (value === undefined) return []
     const path = config.pathOf(flagsFolder + key)
     return mayPublish(marks + rest, { path, value }) ? [[key, value] as const] : []
   })
-  const all = new Map(marked.map(([key, flag]) => [key, withoutDetails(evaluatorOf(key, flag))]))
-  return { content: canonicalText(marked), all: () => all, find: (key) => all.get(key) }
+  const all = new Map(marked.map(([key, flag]) => [key, serve(config, key, flag, withoutDetails)]))
+  return {
+    content: canonicalText(marked),
+    all: () => all.values(),
+    find: (key) => all.get(key) ?? all.get(config.nameOf(flagsFolder, key)),
+  }
 }
 
 const withheld = {
@@ -89,13 +124,9 @@ const withheld = {
 } as const
 
 /** The reason why a flag is malformed may quote it, and the value of a mistyped flag may have rules in it. */
-function withoutDetails(evaluate: Evaluator): Evaluator {
-  return (user) => {
-    const found = evaluate(user)
-    const isPrivate =
-      found.kind === 'value' ? showsRules(found.value) : found.code === 'PARSE_ERROR'
-    return isPrivate ? withheld : found
-  }
+function withoutDetails(found: Evaluated): Evaluated {
+  const isPrivate = found.kind === 'value' ? showsRules(found.value) : found.code === 'PARSE_ERROR'
+  return isPrivate ? withheld : found
 }
 
 function showsRules(value: Json): boolean {

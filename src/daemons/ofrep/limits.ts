@@ -8,3 +8,5 @@ export const contextBytesMax = 64 * 1024
 export const keepAliveMs = 15_000
 /** The delay after which browsers reconnect to a broken stream, and to one for which there was no room. */
 export const retryMs = { broken: 1_000, refused: 10_000 }
+/** Flags that are evaluated between two looks at the clock. */
+export const flagsInStep = 8

@@ -2,18 +2,19 @@
 import { createHash } from 'node:crypto'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { CountersignError } from '../../base/errors.js'
-import { parseRequest } from '../../base/parse-request.js'
-import { badInput } from '../../base/failures.js'
-import { isObject } from '../../base/unknown-json.js'
-import { User, type Evaluated } from '../../domain/flags/index.js'
+import { timeSlices } from '../../base/time-slices.js'
+import { User } from '../../domain/flags/index.js'
 import { answerError, fromThrown, isTagKnown, leftOut } from '../../server/api/http/index.js'
+import { openingOf } from './answers.js'
+import { contextIn } from './context.js'
 import type { FlagEvents } from './events.js'
 import type { Flags } from './flags.js'
-import { contextBytesMax } from './limits.js'
+import { contextBytesMax, flagsInStep } from './limits.js'
 
 export const ofrepRoot = '/ofrep/v1/'
 export const eventsRoute = `${ofrepRoot}events`
 const flagsRoute = `${ofrepRoot}evaluate/flags`
+const json = 'application/json; charset=utf-8'
 const config = leftOut('OFREP has a document of its own.')
 
 interface OfrepOptions {
@@ -43,26 +44,26 @@ export function addOfrepRoutes(server: FastifyInstance, options: OfrepOptions): 
     // Some providers leave the slashes of a key unescaped.
     scope.post(`${flagsRoute}/*`, { config }, (request, reply) => {
       const [key = '', user] = [keyIn(request), userIn(request)]
-      const found = flagsOf(prefixOf(request)).find(key)?.(user)
-      if (found !== undefined)
-        return reply.code(found.kind === 'value' ? 200 : 400).send(resultOf(key, found))
+      const answer = flagsOf(prefixOf(request)).find(key)?.answerFor(user)
+      if (answer !== undefined) {
+        void reply.code(answer.isError ? 400 : 200).type(json)
+        return reply.send(openingOf(key) + answer.members)
+      }
       return reply
         .code(404)
         .send({ key, errorCode: 'FLAG_NOT_FOUND', errorDetails: `There is no flag ${key}.` })
     })
 
-    scope.post(flagsRoute, { config }, (request, reply) => {
+    scope.post(flagsRoute, { config }, async (request, reply) => {
       const [prefix, user] = [prefixOf(request), userIn(request)]
-      const all = flagsOf(prefix).all()
-      const body = JSON.stringify({
-        flags: Array.from(all, ([key, evaluate]) => resultOf(key, evaluate(user))),
-        eventStreams: [{ type: 'sse', endpoint: { requestUri: streamOf(prefix) } }],
-      })
+      const flags = await answerAll(flagsOf(prefix), user)
+      const streams = [{ type: 'sse', endpoint: { requestUri: streamOf(prefix) } }]
+      const body = Buffer.from(`{"flags":[${flags}],"eventStreams":${JSON.stringify(streams)}}`)
       // The answer depends on the context, so only the answer itself can say that nothing has changed.
       const etag = `"${createHash('sha256').update(body).digest('hex').slice(0, 32)}"`
       void reply.header('etag', etag)
       if (isTagKnown(request, etag)) return reply.code(304).send()
-      return reply.type('application/json; charset=utf-8').send(body)
+      return reply.type(json).send(body)
     })
 
     scope.get(eventsRoute, { config, exposeHeadRoute: false }, (request, reply) => {
@@ -95,27 +96,14 @@ function refuseOfrep(reply: FastifyReply, error: CountersignError): object {
 const keyIn = ({ params }: FastifyRequest): string | undefined =>
   (params as Readonly<Record<string, string | undefined>>)['*']
 
-/** Providers leave out a context that has no attributes. Throws INPUT_INVALID or TOO_LARGE. */
-function userIn({ body }: FastifyRequest): User {
-  const example = 'Send JSON such as {"context":{"targetingKey":"user-1"}}.'
-  const request = typeof body === 'string' && body !== '' ? parseRequest(body) : {}
-  const context = isObject(request) ? (request['context'] ?? {}) : undefined
-  if (!isObject(context)) throw badInput(`The request has no valid context. ${example}`)
-  if (typeof (context['targetingKey'] ?? '') !== 'string')
-    throw badInput(`The targetingKey must be a string. ${example}`)
-  return new User(context)
-}
+const userIn = ({ body }: FastifyRequest): User => new User(contextIn(body))
 
-function resultOf(key: string, found: Evaluated): object {
-  if (found.kind === 'error') return { key, errorCode: found.code, errorDetails: found.why }
-  const { value, variant, reason, hasRules } = found
-  return {
-    key,
-    // OFREP has no null. Without a value, the program gets its own default.
-    value: value ?? undefined,
-    // Nor has it the reason DEFAULT. STATIC would let a provider keep one user's result for all.
-    reason: !hasRules ? 'STATIC' : reason === 'DEFAULT' ? 'UNKNOWN' : reason,
-    // Python's provider fails without a variant, and would so ignore a kill switch.
-    variant: variant ?? 'default',
+/** The caller chooses the context, and a large one makes each flag slow. So others get their turn in between. */
+async function answerAll(flags: Flags, user: User): Promise<string> {
+  const answers: string[] = []
+  for (const flag of flags.all()) {
+    if (answers.length % flagsInStep === 0 && timeSlices.isSpent()) await timeSlices.next()
+    answers.push(flag.opening + flag.answerFor(user).members)
   }
+  return answers.join()
 }

@@ -23,7 +23,7 @@ export class CountersignProvider implements Provider {
   readonly metadata = { name: 'countersign' } as const
   readonly runsOn = 'server'
   readonly events = new OpenFeatureEventEmitter()
-  readonly #config: Config
+  readonly #config: Config & Partial<Pick<LiveConfig, 'nameOf' | 'pathsOf'>>
   readonly #prefix: string
   #unsubscribes: readonly (() => void)[] = []
 
@@ -117,7 +117,8 @@ export class CountersignProvider implements Provider {
     const flag = this.#config.get(this.#prefix + key, null)
     if (flag === null && !this.#isSet(key))
       return failed(ErrorCode.FLAG_NOT_FOUND, `There is no flag ${key}.`)
-    const found = evaluateFlag(key, flag, context)
+    const name = this.#config.nameOf?.(this.#prefix, key) ?? key
+    const found = evaluateFlag(name, flag, context)
     if (found.kind === 'error') return failed(ErrorCode[found.code], found.why)
     const { value, variant, reason } = found
     if (!isOfType(value)) {
@@ -140,7 +141,7 @@ export class CountersignProvider implements Provider {
 
   /** Returns each key that finds a changed value: in both spellings, and also those of the folders above it. */
   #keysOf(paths: readonly string[]): string[] {
-    const config: Config & Partial<Pick<LiveConfig, 'pathsOf'>> = this.#config
+    const config = this.#config
     const folders = config.pathsOf?.(this.#prefix) ?? [config.pathOf(this.#prefix)]
     const keys = new Set<string>()
     for (const path of paths) {

@@ -34,6 +34,7 @@ export {
 } from './json-schemas.js'
 export { refusePlainHttp } from './plain-http.js'
 export { limitJsonBodies } from './json-bodies.js'
+export { answerOneAtATime } from './one-at-a-time.js'
 export { addProbes } from './probes.js'
 export { addReportRoute } from './report-route.js'
 export {

@@ -17,6 +17,8 @@ export const nodeConfigLimits = {
 
 export type ConfigHttpLimits = Readonly<typeof nodeConfigLimits>
 
+/** Pipelined requests that wait on one connection. Exceeded: the connection is closed. */
+export const pipelinedMax = 128
 /** `wait`. Proxies close connections that are silent for longer. Exceeded: `INPUT_INVALID`. Unlisted. */
 export const longestWaitMs = 60_000
 /** Entries of a list. Exceeded: `INPUT_INVALID`; continue at `next`. */

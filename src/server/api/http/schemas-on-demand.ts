@@ -4,6 +4,7 @@ import Fastify, { type FastifyHttpOptions, type FastifyInstance } from 'fastify'
 import type { Server } from 'node:http'
 import { timeSlices } from '../../../base/time-slices.js'
 import { limitJsonBodies } from './json-bodies.js'
+import { answerOneAtATime } from './one-at-a-time.js'
 
 interface Check {
   (data: unknown): boolean
@@ -17,6 +18,7 @@ export function fastifyWithSchemasOnDemand(options: FastifyHttpOptions<Server>):
     ...options,
     schemaController: { compilersFactory: { buildValidator: unused, buildSerializer: unused } },
   })
+  answerOneAtATime(server)
   limitJsonBodies(server)
   server.addHook('preValidation', (request, _reply, done) => {
     const { schema } = request.routeOptions
