@@ -29,7 +29,7 @@ const allowed = {
   'domain/rollouts': { types: machine },
   'domain/incidents': { types: machine },
   'domain/formats': { types: [...machine, 'domain/queries'], node: ['fs', 'path', 'zlib'],
-    npm: ['yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse'] },
+    npm: ['semver', 'yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse'] },
   'domain/wording/review': { types: engine, npm: ['diff'] },
 
   wire: { types: [...engine, 'core/approval', 'core/audit'], npm: ['protobufjs'] },

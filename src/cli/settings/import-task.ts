@@ -2,7 +2,9 @@
 import { limits, listOfPart } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { importTitle } from '../../base/stored-marks.js'
+import { truncate } from '../../base/wording.js'
 import {
+  conversionsOf,
   earlierChanges,
   findCarriedMarks,
   findNamed,
@@ -12,6 +14,7 @@ import {
   type ImportRequest,
   type ImportTask,
   type ImportTerms,
+  type Setting,
 } from '../../tasks/file-sync/index.js'
 import { falseAlarmsIn } from '../../domain/risk/index.js'
 import { lookUpRequesters, requestersOf } from '../changes/requesters.js'
@@ -99,7 +102,8 @@ export async function readTask(
   const asked = await lookUpRequesters(session, client, requesters)
   output.note(asked.caveats.map(escapeLine))
   const job = ciRunOf(session.environment.variables)
-  const reason = [options.reason ?? [], jobLines(job), asked.caveats].flat().join('\n')
+  const converted = conversionLines(settings)
+  const reason = [options.reason ?? [], jobLines(job), asked.caveats, converted].flat().join('\n')
   const terms: ImportTerms = {
     ...(job.started !== undefined && { model: 'none (a pipeline)' }),
     ...definedFields(options, ['model', 'ticket', 'perChange', 'reason']),
@@ -112,6 +116,15 @@ export async function readTask(
   }
   return { request, terms, asked }
 }
+
+/** Approvers learn what differs from the other product. The author has seen all the lines. */
+function conversionLines(settings: readonly Setting[]): readonly string[] {
+  const lines = conversionsOf(settings).flatMap(({ notes }) => notes)
+  const more = lines.length > linesMax ? [`... and ${lines.length - linesMax} more lines`] : []
+  return [...lines.slice(0, linesMax).map((line) => truncate(escapeLine(line), 300)), ...more]
+}
+
+const linesMax = 20
 
 /** These lines go into the signed reason. They are the pipeline's claims, which no node verifies. */
 function jobLines({ source: { repository, commit }, started }: CiRun): readonly string[] {

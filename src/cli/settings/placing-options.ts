@@ -2,6 +2,7 @@ import { Option, type Command } from 'commander'
 import { isPath } from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import {
+  conversionsOf,
   leftOutLines,
   readSettings,
   type LeftOut,
@@ -41,14 +42,16 @@ export function addPlacingOptions(
         settingsFormats,
       ),
     )
+    .option('--environment <name>', 'for an export of Unleash that has several: the one to take')
     .option('--keep-order', 'the order of names counts, and is kept in a layout (default)')
     .option('--no-keep-order', 'leave layouts alone')
     .option('--identity <file>', 'open sealed values with this identity file; repeatable', gather)
 }
 
-export function placingOf({ below, levels, format }: Placing): Placing {
+export function placingOf({ below, levels, format, environment }: Placing): Placing {
   const prefix = below.endsWith('/') ? below : `${below}/`
-  if (prefix === '/' || isPath(prefix.slice(0, -1))) return { below: prefix, levels, format }
+  if (prefix === '/' || isPath(prefix.slice(0, -1)))
+    return { below: prefix, levels, format, environment }
   throw badInput(`"${below}" is not a prefix.`, 'A prefix looks like /prod/shop/.')
 }
 
@@ -67,7 +70,13 @@ export async function readPlace(
       output.note(escapeLine(line))
     },
   })
-  output.note(leftOutLines(leftOut))
+  const conversions = conversionsOf(settings)
+  if (
+    placing.environment !== undefined &&
+    !conversions.some(({ product }) => product === 'Unleash')
+  )
+    throw usage('--environment is only for an export of Unleash.', 'Choose the place with --below.')
+  output.note(leftOutLines(leftOut), conversions.flatMap(({ notes }) => notes).map(escapeLine))
   return { settings, leftOut }
 }
 

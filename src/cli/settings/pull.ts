@@ -52,7 +52,10 @@ async function pull(session: Session, place: string, options: Options): Promise<
   const { below } = placing
   const { settings: read, leftOut } = await readPlace(session, place, placing)
   const resolved = session.resolve(place)
-  const files = await openFiles(resolved, read)
+  const writable = read.filter(({ conversion }) => conversion === undefined)
+  if (writable.length < read.length)
+    session.output.note('pull does not write to a file of Unleash or flagd.')
+  const files = await openFiles(resolved, writable)
   const client = await session.client()
   const copy = await openCopy(session, place, options)
   const comparison = await compareFiles(client, copy, read)

@@ -1,5 +1,15 @@
 /** Finds a setting by the name that it has in an imported file. `import` escapes names, and stores a mapping as a folder. */
-import { isLayoutPath, isPath, parseLayout, placeOf, segmentsOfName, stepsTo, type Layout, type LayoutPlace, type Layouts } from '../../core/approval/index.js'
+import {
+  isLayoutPath,
+  isPath,
+  parseLayout,
+  placeOf,
+  segmentsOfName,
+  stepsTo,
+  type Layout,
+  type LayoutPlace,
+  type Layouts,
+} from '../../core/approval/index.js'
 import { hasPlaceholder, joinParts } from '../../domain/formats/settings/sealed-parts.js'
 import { isEmptyMapping, jsonOf, layoutPathsOver } from '../../domain/formats/settings/tree.js'
 import type { Json } from '../../core/signing/index.js'

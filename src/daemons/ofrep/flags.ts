@@ -2,7 +2,7 @@
 import { CountersignError } from '../../base/errors.js'
 import { isObject, membersOf } from '../../base/unknown-json.js'
 import type { LiveConfig } from '../../client/library/config.js'
-import type { LayoutPlace } from '../../core/approval/index.js'
+import { nameOfSegment, type LayoutPlace } from '../../core/approval/index.js'
 import { canonicalText, type Json } from '../../core/signing/index.js'
 import {
   evaluatorOf,
@@ -102,7 +102,7 @@ export function publicFlagsIn(
 ): Flags & { readonly content: string } {
   const marks = config.pathOf(publicFlagsFolder)
   const marked = [...config.list(publicFlagsFolder)].flatMap(([rest, mark]) => {
-    const key = config.nameOf(flagsFolder, rest)
+    const key = config.nameOf(flagsFolder, rest.split('/').map(nameOfSegment).join('/'))
     // `pathOf` would take a final slash for that of a folder, and name another path than the flag's.
     const value = mark === true && !key.endsWith('/') ? flagAt(config, key) : undefined
     if (value === undefined) return []

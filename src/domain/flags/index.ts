@@ -9,9 +9,10 @@ export {
   type Evaluated,
   type Evaluator,
 } from './evaluate.js'
-export { flagFoldersOf, flagsFolder, hasVariants, publicFlagsFolder } from './flag.js'
+export { flagFoldersOf, flagsFolder, hasVariants, publicFlagsFolder, readTargeted } from './flag.js'
 export type { Rule, Targeted } from './flag.js'
 export { joinFolder, type KnownValues } from './folder.js'
+export { productOf } from './foreign.js'
 export { keepUsers, rulesToKeepUsers } from './keep-users.js'
 export { findMalformed, foldersAround, type MalformedFlag } from './malformed.js'
 export { movesOf, shortfallsOf, unreachedRulesOf, type Move, type Rules } from './moves.js'

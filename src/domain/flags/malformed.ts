@@ -6,6 +6,7 @@ import { isPlaceholder, listOfPart, nameOfSegment } from '../../core/approval/in
 import type { Json, JsonObject } from '../../core/signing/index.js'
 import { hasVariants, readTargeted } from './flag.js'
 import { joinFolder, segmentUnder, type KnownValues } from './folder.js'
+import { foreignText, productOf, productWithin } from './foreign.js'
 import { flagsFolderOf } from './places.js'
 
 export interface MalformedFlag {
@@ -62,6 +63,8 @@ function findUnder(
     )
     return isSealed ? found : [...found, ...faultAt(path, joinFolder(path, new Map(inner)))]
   }
+  const product = productOf(joinFolder(path, new Map(inner)))
+  if (product !== undefined) return [...found, { path, why: foreignText(product) }]
   const deeper = [...groupedBy(below, (other) => segmentUnder(path, other))].flatMap(
     ([segment, paths]) => findUnder(`${path}/${segment}`, paths, new Map(bySegment.get(segment))),
   )
@@ -76,13 +79,11 @@ function variantsAmong(names: readonly string[]): string | undefined {
 }
 
 function faultAt(path: string, value: Json | undefined): readonly MalformedFlag[] {
-  const why = isObject(value) && !isOfFlagd(value) ? faultOf(value) : undefined
+  const product = productWithin(value)
+  if (product !== undefined) return [{ path, why: foreignText(product) }]
+  const why = isObject(value) ? faultOf(value) : undefined
   return why === undefined ? [] : [{ path, why }]
 }
-
-/** flagd's own format has `variants` too. Its `defaultVariant` is optional, but its `state` is not. */
-const isOfFlagd = (value: JsonObject): boolean =>
-  'defaultVariant' in value || ('state' in value && !('otherwise' in value))
 
 function faultOf(value: JsonObject): string | undefined {
   if (!hasVariants(value)) {

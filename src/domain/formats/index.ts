@@ -11,6 +11,7 @@ export {
   readTextFile,
   textOf,
 } from './documents/read-text.js'
+export { convertFlags, type ConvertedFlags } from './flags/convert-flags.js'
 export { momentText, parseMoment, parseMomentInFile } from './parse-moment.js'
 export { parseSince } from './parse-since.js'
 export { readSamples, readSamplesText, readSeries } from './series/read-series.js'

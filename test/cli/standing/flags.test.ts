@@ -222,11 +222,7 @@ await t.test('a malformed flag is refused before anybody signs', async (t) => {
       { code: 'INPUT_INVALID', message: /must name one of the variants/ },
       line,
     )
-  const flagd = { state: 'ENABLED', variants: { on: true }, defaultVariant: 'on' }
-  t.ok(
-    (await json('propose --title Others', ...set(flagd), ...set(malformed, '/prod/shop/shirts')))
-      .ok,
-  )
+  t.ok((await json('propose --title Others', ...set(malformed, '/prod/shop/shirts'))).ok)
   t.match(
     (await said('preview --set /prod/shop/public-flags/checkout=true')).replace(/\s+/g, ' '),
     'anybody who reaches an edge can then get the results of the flag checkout; its rules stay private',

@@ -6,8 +6,10 @@ import t from 'tap'
 import { requestDepthMax } from '../../../src/base/parse-request.js'
 import { LiveConfig } from '../../../src/client/library/config.js'
 import { CountersignProvider } from '../../../src/client/library/openfeature/index.js'
+import { pathOfName, segmentsOfName } from '../../../src/core/approval/index.js'
 import type { Json } from '../../../src/core/signing/index.js'
 import { contextBytesMax } from '../../../src/daemons/ofrep/limits.js'
+import { evaluateFlag } from '../../../src/domain/flags/index.js'
 import { eventsOf, flagWith, forGlobexAnd } from '../../support/flags.js'
 import { openPort, prefixes, token, valuesOf } from '../local-port/port-harness.js'
 
@@ -49,10 +51,10 @@ await t.test('one flag', async (t) => {
     ['theme', null, 200, { value: { dark: true }, ...plain }],
     ['regions', {}, 200, { value: ['eu', 'us'], ...plain }],
     ['fixed', {}, 200, { value: false, variant: 'off', reason: 'STATIC' }],
-    ['unset', {}, 200, plain],
+    ['unset', {}, 200, { ...plain, reason: 'DISABLED' }],
     ['checkout', {}, 400, { errorCode: 'TARGETING_KEY_MISSING' }],
     ['broken', {}, 400, { errorCode: 'PARSE_ERROR' }],
-    ['checkout', { targetingKey: 7 }, 400, { errorCode: 'INVALID_CONTEXT' }],
+    ['checkout', { targetingKey: 7.5 }, 400, { errorCode: 'INVALID_CONTEXT' }],
     ['checkout', ['user-1'], 400, { errorCode: 'INVALID_CONTEXT' }],
     ['checkout', { a: 'x'.repeat(contextBytesMax) }, 400, { errorCode: 'INVALID_CONTEXT' }],
     ...['none', 'POOL', '..%2FPOOL', '%2Fprod%2Fshop%2FPOOL', '__proto__', 'theme/dark', ''].map(
@@ -150,4 +152,60 @@ await t.test("OpenFeature's provider agrees with the library", async (t) => {
     return details.map(({ value, variant, errorCode }) => [value, variant ?? 'default', errorCode])
   }
   t.strictSame(await resultsOf('port'), await resultsOf('library'))
+})
+
+await t.test('a flag has the same users, however its name is escaped', async (t) => {
+  const long = 'orders: '.repeat(40)
+  const named = {
+    'flags/orders~3Arefund': forGlobexAnd(50),
+    [pathOfName('flags', long)]: forGlobexAnd(50),
+    'flags/~layout': { order: { '': ['orders:refund', long] } },
+  }
+  const port = await openPort(t)
+  port.serve(5, named)
+  const library = new CountersignProvider(new LiveConfig(prefixes, valuesOf(5, named)))
+  for (const name of ['orders:refund', long]) {
+    for (let user = 0; user < 12; user++) {
+      const context = { targetingKey: `user-${user}` }
+      const { value } = evaluateFlag(name, forGlobexAnd(50), context) as { value: Json }
+      for (const key of [name, ...segmentsOfName(name)]) {
+        const answer = await port.post(`${all}/${encodeURIComponent(key)}`, { context })
+        t.match(await answer.json(), { key, value })
+        t.match(await library.resolveBooleanEvaluation(key, !value, context), { value })
+      }
+    }
+  }
+})
+
+await t.test('an id of 64 bits counts as its text', async (t) => {
+  const id = '812345678901234567'
+  const port = await openPort(t)
+  port.serve(5, {
+    'flags/account': flagWith({ match: { account: [id, `a" ${id}`] }, variant: 'on' }),
+    ...Object.fromEntries(Array.from({ length: 30 }, (_, n) => [`flags/f${n}`, forGlobexAnd(50)])),
+  })
+  const ask = async (route: string, members: string): Promise<unknown> =>
+    (await port.post(all + route, `{"context":{${members}}}`)).json()
+  for (const account of [id, `"${id}"`, `[1,${id}]`, `"a\\" ${id}"`])
+    t.match(await ask('/account', `"rate":0.${id},"account":${account}`), { value: true }, account)
+  t.match(await ask('/account', '"account":812345678901234568'), { value: false })
+  for (const key of [id, '7'])
+    t.strictSame(await ask('', `"targetingKey":${key}`), await ask('', `"targetingKey":"${key}"`))
+})
+
+await t.test('a whole number is a float if another variant or its file says so', async (t) => {
+  const port = await openPort(t)
+  port.serve(5, {
+    'flags/rate': { variants: { half: 0.5, all: 1 }, otherwise: 'all' },
+    'flags/rows': { variants: { few: 1, many: 50 }, otherwise: 'few' },
+    'flags/plain': 1,
+    'flags/written': { variants: { all: 1 }, otherwise: 'all' },
+    'flags/~layout': { float: ['/plain', '/written/variants/all'] },
+  })
+  const numbers = { rate: '1.0', rows: '1', plain: '1.0', written: '1.0' }
+  const bulk = await (await port.post(all, {})).text()
+  for (const [key, text] of Object.entries(numbers)) {
+    t.match(await (await port.post(`${all}/${key}`, {})).text(), `"value":${text},`, key)
+    t.match(bulk, `"${key}","value":${text},`)
+  }
 })

@@ -27,13 +27,35 @@ await t.test('a malformed flag is found', (t) => {
   t.end()
 })
 
+await t.test('a flag of another product is found, also inside a value', (t) => {
+  const flags: Readonly<Record<string, Json>> = {
+    flagd: { state: 'ENABLED', variants: { on: true } },
+    Unleash: { name: 'a', enabled: true, strategies: [{ name: 'default' }] },
+    LaunchDarkly: { on: true, variations: [true, false], fallthrough: { variation: 0 } },
+    'GO Feature Flag': { variations: { a: true }, defaultRule: { variation: 'a' } },
+    Flagsmith: { feature: { name: 'a' }, enabled: true, feature_state_value: null },
+    GrowthBook: { defaultValue: false, rules: [{ force: true }] },
+    Flipt: { key: 'a', type: 'BOOLEAN_FLAG_TYPE', enabled: true },
+    Split: { name: 'a', defaultTreatment: 'off' },
+    ConfigCat: { value: true, rolloutRules: [] },
+    PostHog: { active: true, filters: { groups: [] } },
+    'Azure App Configuration': { enabled: true, conditions: { client_filters: [] } },
+  }
+  for (const [product, flag] of Object.entries(flags)) {
+    t.match(whyOf(flag), `form of ${product},`)
+    t.match(whyOf({ items: [flag] }), `form of ${product},`)
+  }
+  t.end()
+})
+
 await t.test('other things may be stored', (t) => {
   const values: readonly Json[] = [
     true,
     ['variants'],
     { otherwise: 'retry', when: 'slow' },
-    { state: 'ENABLED', variants: { on: true }, defaultVariant: 'on' },
-    { state: 'ENABLED', variants: { on: true } },
+    { enabled: true, strategies: ['retry'] },
+    { defaultValue: 5, unit: 's' },
+    { variants: { a: { defaultValue: 5 } }, otherwise: 'a' },
     onOff(customers(), customers(7, null, 'a'), customers({ '~sealed': 'a' })),
   ]
   for (const value of values) t.equal(whyOf(value), undefined, JSON.stringify(value))
@@ -56,7 +78,8 @@ await t.test('a folder is checked as readers join it', (t) => {
     [{ 'team/a/variants/on': true }, { 'team/b': true }, []],
     [{}, { 'team/a/variants/on': true, 'team/b': { variants: 1 } }, ['team/a', 'team/b']],
     [{}, { 'a/varaints/on': true, 'a/otherwise': 'on' }, ['a']],
-    [{}, { 'a/variants/on': true, 'a/defaultVariant': 'on' }, []],
+    [{}, { 'a/variants/on': true, 'a/defaultVariant': 'on' }, ['a']],
+    [{ 'team/a/enabled': true }, { 'team/a/strategies': [] }, ['team/a']],
   ]
   const under = (name: string): string => `/prod/shop/flags/${name}`
   for (const [kept, written, malformed] of rows) {

@@ -227,6 +227,7 @@ function placer(
 ): (path: string) => string | undefined {
   const byPath = new Map(settings.map(({ path, file }) => [path, file]))
   const files = [...new Map(settings.map((setting) => [setting.file, setting])).values()]
+  const converted = files.filter(({ conversion }) => conversion !== undefined)
   const nearestFirst = files
     .filter(({ names }) => names.length > 0)
     .sort((a, b) => b.prefix.length - a.prefix.length)
@@ -235,6 +236,7 @@ function placer(
   for (const folder of [...byPath.keys()].flatMap(foldersOver)) theirs.delete(folder)
   return (given) => {
     const path = listOfPart(given) ?? given
+    if (converted.some(({ prefix }) => path.startsWith(prefix))) return undefined
     if (
       byPath.has(path) ||
       foldersOver(path).some((one) => theirs.has(one)) ||

@@ -35,6 +35,7 @@ import {
 import { readCurrent } from '../../../client/api/index.js'
 import { contentLine } from '../../../domain/wording/review/index.js'
 import type { ClusterReads } from '../../../client/api/internal.js'
+import { convertedSettings, isComparedWith, type Conversion } from './converted-flags.js'
 import { filesInFolder, leftOutLines, type LeftOut } from './read-folder.js'
 import { maskedValue } from '../secrets/secrets.js'
 
@@ -58,6 +59,8 @@ export interface Setting {
   readonly hasLevels?: boolean
   /** Set for a secret that was taken out of the list or mapping at this path. It is always sealed. */
   readonly partOf?: string
+  /** Set for a flag from a file of another product. Such a file is only read. */
+  readonly conversion?: Conversion
 }
 
 export interface Placing {
@@ -67,6 +70,8 @@ export interface Placing {
   readonly levels: number
   /** If absent, the extension decides. */
   readonly format?: SettingsFormat | undefined
+  /** The one to take from an export of Unleash. */
+  readonly environment?: string | undefined
 }
 
 /** Reads a file, a folder, or standard input for `-`. Skipped files of a folder are added to `leftOut`. */
@@ -120,7 +125,7 @@ async function isFolder(place: string): Promise<boolean> {
 
 async function settingsInFile(
   file: string,
-  { below, levels, format: given }: Placing,
+  { below, levels, format: given, environment }: Placing,
   reading: Reading,
 ): Promise<readonly Setting[]> {
   const name = file === '-' ? 'standard input' : path.basename(file)
@@ -130,11 +135,12 @@ async function settingsInFile(
   }
   const isNamed = format === 'text' && levels > 0 && file !== '-'
   const prefix = isNamed ? `${pathOfName(below, name)}/` : below
-  return settingsIn(await readValues(file, format, reading), name, {
-    below: prefix,
-    levels,
-    format,
-  })
+  const document = await readValues(file, format, reading)
+  return settingsOrFlagsIn(document, name, { below: prefix, levels, format, environment })
+}
+
+function settingsOrFlagsIn(document: RawValue, file: string, placing: Placing): readonly Setting[] {
+  return convertedSettings(document, file, placing) ?? settingsIn(document, file, placing)
 }
 
 async function settingsInFolder(
@@ -143,7 +149,7 @@ async function settingsInFolder(
   leftOut: LeftOut[],
   reading: Reading,
 ): Promise<readonly Setting[]> {
-  const { below, levels, format: given } = placing
+  const { below, format: given } = placing
   const found = await filesInFolder(root, below, given === 'text' ? (name) => name : stemOf)
   pushAll(leftOut, found.leftOut)
   const settings: Setting[] = []
@@ -154,7 +160,7 @@ async function settingsInFolder(
       leftOut.push({ file: shown, why: 'it has no settings', holds })
       continue
     }
-    for (const one of settingsIn(document, shown, { below: prefix, levels, format }))
+    for (const one of settingsOrFlagsIn(document, shown, { ...placing, below: prefix, format }))
       settings.push(one)
   }
   return settings
@@ -251,7 +257,9 @@ export async function readActive(
   below: string,
   settings: readonly Setting[],
 ): Promise<{ readonly entries: readonly EntryView[]; readonly revision: number }> {
-  const { value, revision } = await client.list(below, { reader: 'tree' })
+  const { value: listed, revision } = await client.list(below, { reader: 'tree' })
+  const isCompared = isComparedWith(settings)
+  const value = listed.filter(({ path: at }) => isCompared(at))
   const whole = settings.filter(({ path: at }) => !at.startsWith(below)).map(({ path: at }) => at)
   if (whole.length === 0) {
     const isEmpty = value.every(({ path: at }) => isLayoutPath(at) || listOfPart(at) !== undefined)

@@ -1,0 +1,72 @@
+/** Combines conditions by and, or and not into the only form that rules have: alternatives, each a list that must all hold. */
+import type { Json } from '../../../core/signing/index.js'
+
+/** Its message completes "The flag ...". */
+export class Inexpressible extends Error {}
+
+/** As a rule has it. */
+export interface Condition {
+  readonly attribute: string
+  readonly not?: true
+  readonly is?: readonly Json[]
+  readonly [test: string]: Json | undefined
+}
+
+export type Match = readonly Condition[]
+
+/** The users who meet at least one of these. */
+export type Audience = readonly Match[]
+
+export const everybody: Audience = [[]]
+export const nobody: Audience = []
+
+/** Rules that one flag of another product may become. Exceeded: the flag is left out. Unlisted. See docs/reference/limits.md#reviewing-a-change. */
+export const convertedRulesMax = 200
+
+export function refuseTooMany(rules: number): void {
+  if (rules > convertedRulesMax)
+    throw new Inexpressible(`would need more than ${convertedRulesMax} rules`)
+}
+
+export const oneOf = (attribute: string, is: readonly Json[]): Audience =>
+  is.length === 0 ? nobody : [[{ attribute, is }]]
+
+export function anyOf(audiences: readonly Audience[]): Audience {
+  const matches = audiences.flat()
+  if (matches.some((match) => match.length === 0)) return everybody
+  const attribute = matches[0]?.[0]?.attribute ?? ''
+  const isList = ([one, other]: Match): boolean =>
+    other === undefined && one?.attribute === attribute && one.is !== undefined && !one.not
+  if (matches.length < 2 || !matches.every(isList)) return matches
+  return oneOf(attribute, [...new Set(matches.flatMap(([one]) => one?.is ?? []))])
+}
+
+export function allOf(audiences: readonly Audience[]): Audience {
+  return audiences.reduce((first, second) => {
+    refuseTooMany(first.length * second.length)
+    return first.flatMap((a) => second.filter((b) => mayOverlap(a, b)).map((b) => joined(a, b)))
+  }, everybody)
+}
+
+export const allBut = (audience: Audience): Audience =>
+  allOf(audience.map((match) => match.map((condition) => [negated(condition)])))
+
+const negated = ({ not, ...test }: Condition): Condition => (not ? test : { ...test, not: true })
+
+const isSame = (a: Condition, b: Condition): boolean => JSON.stringify(a) === JSON.stringify(b)
+
+const joined = (a: Match, b: Match): Match => [
+  ...a,
+  ...b.filter((one) => !a.some((other) => isSame(one, other))),
+]
+
+/** False only if no user meets both. The other products compare an attribute as one value, never as a list. */
+export const mayOverlap = (a: Match, b: Match): boolean =>
+  !a.some((one) => b.some((other) => excludes(one, other) || excludes(other, one)))
+
+function excludes(a: Condition, b: Condition): boolean {
+  if (a.attribute !== b.attribute || a.not) return false
+  if (a.is === undefined || b.is === undefined) return isSame(negated(a), b)
+  const listed = new Set(b.is.map(String))
+  return a.is.every((value) => listed.has(String(value)) === (b.not === true))
+}
