@@ -74,6 +74,7 @@ await t.test('an id of 64 bits keeps its digits in JSON and YAML', async (t) => 
   await shop.change(`--set /prod/ids/flags/set=${text}`)
   const copy = await shop.copy('alice', '/prod/ids/', 'ids.yaml', { options: '--levels 2' })
   await copy.write(`flags:\n  imported: ${text.replaceAll(':', ': ')}\n`)
+  t.match((await copy.run('import --dry-run')).stderr, 'a number would lose digits')
   await shop.approve(await copy.propose())
   t.strictSame(await shop.values('/prod/ids/'), { 'flags/set': wanted, 'flags/imported': wanted })
 })

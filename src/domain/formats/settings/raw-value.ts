@@ -187,6 +187,8 @@ function remarkOn(text: string): string | undefined {
   const value = /^[-+]?[._]*\d[\d._]*(e[-+]?\d+)?$|^0[xob][\da-f_]+$/i.test(text)
     ? Number(text.replaceAll('_', ''))
     : NaN
+  if (Math.abs(value) > Number.MAX_SAFE_INTEGER)
+    return `${text} is kept as a string, because a number would lose digits.`
   return Number.isNaN(value)
     ? undefined
     : `${text} is kept as a string. For a number, write ${value}.`
