@@ -29,7 +29,10 @@ export function servedFlagOf(key: string, evaluate: Evaluator, wording: Wording)
     opening: openingOf(key),
     answerFor(user) {
       const found = evaluate(user)
-      const byVariant = (known[found.kind === 'value' ? found.reason : found.code] ??= new Map())
+      const byVariant = (known[found.kind === 'value' ? found.reason : found.code] ??= new Map<
+        string | null,
+        Answer
+      >())
       const variant = found.kind === 'value' ? found.variant : null
       const earlier = byVariant.get(variant)
       if (earlier !== undefined) return earlier

@@ -8,7 +8,7 @@ const hasAny = (value: unknown, ...names: readonly string[]): boolean =>
 
 /** An empty list counts. */
 const isListOf = (value: unknown, ...names: readonly string[]): boolean =>
-  Array.isArray(value) && listOf(value).every((item) => hasAny(item, ...names))
+  Array.isArray(value) && listOf(value).every((item) => names.some((name) => hasAny(item, name)))
 
 /** Each form needs more than one common word, so that ordinary settings have none. */
 const forms = {

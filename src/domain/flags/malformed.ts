@@ -1,7 +1,7 @@
 /** Finds the flags that a change would leave malformed. Readers answer those with an error. */
 import { groupedBy } from '../../base/grouped-by.js'
 import { nearest } from '../../base/nearest.js'
-import { isObject } from '../../base/unknown-json.js'
+import { isObject, membersOf } from '../../base/unknown-json.js'
 import { isPlaceholder, listOfPart, nameOfSegment } from '../../core/approval/index.js'
 import type { Json, JsonObject } from '../../core/signing/index.js'
 import { hasVariants, readTargeted } from './flag.js'
@@ -49,6 +49,7 @@ function findUnder(
   path: string,
   touched: readonly string[],
   values: KnownValues,
+  joined?: unknown,
 ): readonly MalformedFlag[] {
   const own = values.get(path)
   const inner = [...values].filter(([other]) => other !== path)
@@ -63,10 +64,18 @@ function findUnder(
     )
     return isSealed ? found : [...found, ...faultAt(path, joinFolder(path, new Map(inner)))]
   }
-  const product = productOf(joinFolder(path, new Map(inner)))
+  // Joined once for all levels, because a node runs this on a proposer's paths.
+  const folder = membersOf(joined ?? joinFolder(path, new Map(inner)))
+  const product = productOf(folder)
   if (product !== undefined) return [...found, { path, why: foreignText(product) }]
   const deeper = [...groupedBy(below, (other) => segmentUnder(path, other))].flatMap(
-    ([segment, paths]) => findUnder(`${path}/${segment}`, paths, new Map(bySegment.get(segment))),
+    ([segment, paths]) =>
+      findUnder(
+        `${path}/${segment}`,
+        paths,
+        new Map(bySegment.get(segment)),
+        folder[nameOfSegment(segment)] ?? {},
+      ),
   )
   return [...found, ...deeper]
 }

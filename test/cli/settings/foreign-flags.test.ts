@@ -38,7 +38,10 @@ for (const [name, leftOut, kept] of [
 
     await shop.change(`--set ${below}flags/${kept}=false --set ${below}flags/new=true`)
     t.equal((await copy.run('drift')).exit, 1)
-    t.match((await copy.run(`pull --use-cluster ${below}`)).stderr, 'pull does not write to a file of')
+    t.match(
+      (await copy.run(`pull --use-cluster ${below}`)).stderr,
+      'pull does not write to a file of',
+    )
     t.equal(await copy.read(), text)
     t.match(await shop.values(below), { pool: 10, [`flags/${leftOut}`]: false })
   })

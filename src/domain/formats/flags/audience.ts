@@ -68,5 +68,5 @@ function excludes(a: Condition, b: Condition): boolean {
   if (a.attribute !== b.attribute || a.not) return false
   if (a.is === undefined || b.is === undefined) return isSame(negated(a), b)
   const listed = new Set(b.is.map(String))
-  return a.is.every((value) => listed.has(String(value)) === (b.not === true))
+  return a.is.map(String).every((text) => listed.has(text) === (b.not === true))
 }

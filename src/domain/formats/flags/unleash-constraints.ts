@@ -11,7 +11,7 @@ export const attributeFor = (field: unknown): string =>
 /** Unleash has only texts, but YAML reads 4711 as a number. Its SDKs trim them, and ignore empty ones. */
 export const textsIn = (values: readonly unknown[]): readonly string[] =>
   values
-    .map((one) => (typeof one === 'object' || one === undefined ? '' : `${one as string}`.trim()))
+    .map((one) => (['object', 'undefined'].includes(typeof one) ? '' : String(one).trim()))
     .filter((text) => text !== '')
 
 const textTests: ReadonlyMap<string, string> = new Map([
