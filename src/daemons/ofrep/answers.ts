@@ -4,15 +4,10 @@ import type { Evaluated, Evaluator, User } from '../../domain/flags/index.js'
 
 export interface Answer {
   readonly isError: boolean
-  /** The members of its JSON after `key`, with the closing brace. */
-  readonly members: string
+  readonly json: string
 }
 
-export interface ServedFlag {
-  /** What stands before the members, in the answer for all flags. */
-  readonly opening: string
-  answerFor(user: User): Answer
-}
+export type ServedFlag = (user: User) => Answer
 
 export interface Wording {
   /** Its numbers are floats, also the whole ones. Java and Python take no `1` for a float, and no `1.0` for an integer. */
@@ -21,39 +16,43 @@ export interface Wording {
   readonly shown: (found: Evaluated) => Evaluated
 }
 
-export const openingOf = (key: string): string => `{"key":${JSON.stringify(key)},`
+const openingOf = (key: string): string => `{"key":${JSON.stringify(key)},`
 
 export function servedFlagOf(key: string, evaluate: Evaluator, wording: Wording): ServedFlag {
-  const known: Partial<Record<string, Map<string | null, Answer>>> = {}
-  return {
-    opening: openingOf(key),
-    answerFor(user) {
-      const found = evaluate(user)
-      const byVariant = (known[found.kind === 'value' ? found.reason : found.code] ??= new Map<
-        string | null,
-        Answer
-      >())
-      const variant = found.kind === 'value' ? found.variant : null
-      const earlier = byVariant.get(variant)
-      if (earlier !== undefined) return earlier
-      const answer = answerOf(wording.shown(found), wording.isFloat)
-      byVariant.set(variant, answer)
-      return answer
-    },
+  const known = new Map<string, Map<string | null, Answer>>()
+  return (user) => {
+    const found = evaluate(user)
+    const cause = found.kind === 'value' ? found.reason : found.code
+    const variant = found.kind === 'value' ? found.variant : null
+    const earlier = known.get(cause)?.get(variant)
+    if (earlier !== undefined) return earlier
+    const answer = answerOf(key, wording.shown(found), wording.isFloat)
+    known.set(cause, (known.get(cause) ?? new Map<string | null, Answer>()).set(variant, answer))
+    return answer
   }
 }
 
-const membersOf = (fields: object): string => JSON.stringify(fields).slice(1)
+/** A provider gets the key back as it has spelled it. */
+export function spelledAs(spelled: string, key: string, flag: ServedFlag): ServedFlag {
+  if (spelled === key) return flag
+  return (user) => {
+    const { isError, json } = flag(user)
+    return { isError, json: openingOf(spelled) + json.slice(openingOf(key).length) }
+  }
+}
 
-function answerOf(found: Evaluated, isFloat: boolean): Answer {
-  if (found.kind === 'error')
-    return { isError: true, members: membersOf({ errorCode: found.code, errorDetails: found.why }) }
+function answerOf(key: string, found: Evaluated, isFloat: boolean): Answer {
+  if (found.kind === 'error') {
+    const json = JSON.stringify({ key, errorCode: found.code, errorDetails: found.why })
+    return { isError: true, json }
+  }
   const { value, variant } = found
-  // Python's provider fails without a variant, and would so ignore a kill switch.
-  const rest = membersOf({ reason: reasonOf(found), variant: variant ?? 'default' })
   // OFREP has no null. Without a value, the program gets its own default.
-  const members = value === null ? rest : `"value":${jsonOf(value, isFloat)},${rest}`
-  return { isError: false, members }
+  const member = value === null ? '' : `"value":${jsonOf(value, isFloat)},`
+  // Python's provider fails without a variant, and would so ignore a kill switch.
+  const rest = JSON.stringify({ reason: reasonOf(found), variant: variant ?? 'default' }).slice(1)
+  // With `+`, V8 would keep the pieces apart, and copy each of them for every request.
+  return { isError: false, json: [openingOf(key), member, rest].join('') }
 }
 
 function reasonOf({ value, reason, hasRules }: Extract<Evaluated, { kind: 'value' }>): string {

@@ -11,7 +11,7 @@ import {
   publicFlagsFolder,
   type Evaluated,
 } from '../../domain/flags/index.js'
-import { servedFlagOf, type ServedFlag, type Wording } from './answers.js'
+import { servedFlagOf, spelledAs, type ServedFlag, type Wording } from './answers.js'
 
 export interface Flags {
   /** `key` may be escaped as in a path. */
@@ -36,10 +36,17 @@ export function allFlagsIn(config: LiveConfig): Flags {
   }
   return {
     all: () => all().values(),
-    find(spelled) {
-      const key = all().has(spelled) ? spelled : config.nameOf(flagsFolder, spelled)
-      return all().get(key) ?? findUnlisted(key)
-    },
+    find: finderOf(config, (key) => all().get(key), findUnlisted),
+  }
+}
+
+type Find = Flags['find']
+
+function finderOf(config: LiveConfig, listed: Find, unlisted?: Find): Find {
+  return (spelled) => {
+    const key = listed(spelled) === undefined ? config.nameOf(flagsFolder, spelled) : spelled
+    const flag = listed(key) ?? unlisted?.(key)
+    return flag && spelledAs(spelled, key, flag)
   }
 }
 
@@ -113,7 +120,7 @@ export function publicFlagsIn(
   return {
     content: canonicalText(marked),
     all: () => all.values(),
-    find: (key) => all.get(key) ?? all.get(config.nameOf(flagsFolder, key)),
+    find: finderOf(config, (key) => all.get(key)),
   }
 }
 

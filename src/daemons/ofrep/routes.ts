@@ -5,7 +5,6 @@ import type { CountersignError } from '../../base/errors.js'
 import { timeSlices } from '../../base/time-slices.js'
 import { User } from '../../domain/flags/index.js'
 import { answerError, fromThrown, isTagKnown, leftOut } from '../../server/api/http/index.js'
-import { openingOf } from './answers.js'
 import { contextIn } from './context.js'
 import type { FlagEvents } from './events.js'
 import type { Flags } from './flags.js'
@@ -44,11 +43,12 @@ export function addOfrepRoutes(server: FastifyInstance, options: OfrepOptions): 
     // Some providers leave the slashes of a key unescaped.
     scope.post(`${flagsRoute}/*`, { config }, (request, reply) => {
       const [key = '', user] = [keyIn(request), userIn(request)]
-      const answer = flagsOf(prefixOf(request)).find(key)?.answerFor(user)
-      if (answer !== undefined) {
-        void reply.code(answer.isError ? 400 : 200).type(json)
-        return reply.send(openingOf(key) + answer.members)
-      }
+      const answer = flagsOf(prefixOf(request)).find(key)?.(user)
+      if (answer !== undefined)
+        return reply
+          .code(answer.isError ? 400 : 200)
+          .type(json)
+          .send(answer.json)
       return reply
         .code(404)
         .send({ key, errorCode: 'FLAG_NOT_FOUND', errorDetails: `There is no flag ${key}.` })
@@ -103,7 +103,7 @@ async function answerAll(flags: Flags, user: User): Promise<string> {
   const answers: string[] = []
   for (const flag of flags.all()) {
     if (answers.length % flagsInStep === 0 && timeSlices.isSpent()) await timeSlices.next()
-    answers.push(flag.opening + flag.answerFor(user).members)
+    answers.push(flag(user).json)
   }
   return answers.join()
 }

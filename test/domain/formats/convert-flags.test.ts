@@ -150,6 +150,7 @@ await t.test('what no rule can say is named, and its flag is left out', (t) => {
     [unleash([rollout(100, where('REGEX', { value: 'a' }))]), /operator "REGEX"/],
     [unleash([rollout(100, { segments: [2] })]), /segment 2/],
     [unleash([rollout(100, { disabled: true })]), /all its strategies are disabled/],
+    [unleash([rollout(100, where('NOT_IN', { values: 'de' }))]), /no list/],
     [unleash([{ name: 'ours' }]), /strategy "ours"/],
     [unleash([], { dependencies: [{ feature: 'g' }] }), /depends on the flag "g"/],
   ]

@@ -1,7 +1,7 @@
 /** Reads a constraint of Unleash. */
 import parse from 'semver/functions/parse.js'
 import { numberIn } from '../../../base/numbers.js'
-import { listOf, textOf } from '../../../base/unknown-json.js'
+import { textOf } from '../../../base/unknown-json.js'
 import { allBut, Inexpressible, nobody, oneOf, type Audience } from './audience.js'
 import { quoted, type Members } from './foreign-file.js'
 
@@ -13,6 +13,13 @@ export const textsIn = (values: readonly unknown[]): readonly string[] =>
   values
     .map((one) => (['object', 'undefined'].includes(typeof one) ? '' : String(one).trim()))
     .filter((text) => text !== '')
+
+/** To take anything else for an empty list could turn a flag on for everybody. */
+export function listIn(members: Members, name: string): readonly unknown[] {
+  const list = members[name] ?? []
+  if (Array.isArray(list)) return list
+  throw new Inexpressible(`has "${name}" that are no list`)
+}
 
 const textTests: ReadonlyMap<string, string> = new Map([
   ['STR_STARTS_WITH', 'startsWith'],
@@ -37,7 +44,7 @@ export function audienceOfConstraint(constraint: Members): Audience {
 function audienceOfTest(constraint: Members): Audience {
   const operator = textOf(constraint['operator'])
   const attribute = attributeFor(constraint['contextName'])
-  const values = textsIn(listOf(constraint['values']))
+  const values = textsIn(listIn(constraint, 'values'))
   if (operator.startsWith('DATE_'))
     throw new Inexpressible('depends on the time, and rules have no clock')
   // Unleash ignores `caseInsensitive` for these two.

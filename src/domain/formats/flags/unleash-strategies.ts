@@ -7,7 +7,7 @@ import { readJson } from '../settings/read-json.js'
 import { allOf, anyOf, everybody, Inexpressible, oneOf, type Audience } from './audience.js'
 import { divides, giving, type Branch, type Draft } from './build-flag.js'
 import { exactJsonOf, isExact, quoted, type Members } from './foreign-file.js'
-import { attributeFor, audienceOfConstraint, textsIn } from './unleash-constraints.js'
+import { attributeFor, audienceOfConstraint, listIn, textsIn } from './unleash-constraints.js'
 
 export interface Feature {
   readonly name: string
@@ -60,8 +60,8 @@ function rolloutOf(strategy: Members, { name: flag, segments }: Feature): Rollou
   const name = strategy['strategyName'] ?? strategy['name']
   const parameters = membersOf(strategy['parameters'])
   const constraints = [
-    ...listOf(strategy['constraints']),
-    ...listOf(strategy['segments']).flatMap((id) => constraintsOf(id, segments.get(id))),
+    ...listIn(strategy, 'constraints'),
+    ...listIn(strategy, 'segments').flatMap((id) => constraintsOf(id, segments.get(id))),
   ]
   const audience = allOf(constraints.map((one) => audienceOfConstraint(membersOf(one))))
   const listed = (attribute: string, values: readonly string[]): Rollout => ({
