@@ -35,7 +35,7 @@ const allowed = {
   wire: { types: [...engine, 'core/approval', 'core/audit'], npm: ['protobufjs'] },
 
   'client/api': { types: engine, npm: ['@grpc/grpc-js', '@noble/curves', 'age-encryption'], node: 'any' },
-  'client/replica': { types: engine, node: ['crypto', 'timers'] },
+  'client/replica': { types: engine, node: ['crypto', 'timers', 'v8'] },
   'client/library': { types: engine, npm: ['@openfeature/server-sdk'], node: 'any' },
   'client/login': { npm: ['jose', 'openid-client'] },
   'client/changes': { node: 'any' },

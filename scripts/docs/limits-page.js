@@ -29,6 +29,7 @@ const sections = {
   'Large answers': 'Values, lists and histories, on all ports of a node or an edge together.',
   'Reports of replicas': 'On all ports of a node or an edge together.',
   'Known replicas': 'A replica counts once more for each 512 bytes of its name, labels and paths.',
+  'Simulation of flags': 'See [Trials](docs/reference/trials.md#simulation-of-flags).',
   'Review of services': 'See [Trials](docs/reference/trials.md#the-review-of-services).',
   Edges: 'The other limits of its gRPC port are those of a node.',
   'Kubernetes admission':

@@ -18,6 +18,7 @@ import {
 } from './api/message.js'
 import { readerFinding } from './api/readers.js'
 import { readMode } from './api/reports.js'
+import { knownSimulation } from './api/simulations.js'
 import { trialProgram } from './api/trials.js'
 import { envelope } from './api/values.js'
 import { configurationIdsMax, frameMessagesMax } from './limits.js'
@@ -175,6 +176,7 @@ const otherFrame = oneOf(() => peer.Frame, 'frame', 'The frame', {
     readers: optional(list(readerFinding)),
     trialPrograms: optional(list(trialProgram)),
     guests: optional(list(readerFinding)),
+    simulations: optional(list(knownSimulation)),
   }),
   vitals: under('report', vitalsReport),
   /** Another process dials from `address` and claims to be the receiver's node. */

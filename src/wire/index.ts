@@ -100,6 +100,7 @@ export type {
   SourceStatusView,
   UnitsComparisonView,
 } from './api/types.js'
+export type { KnownSimulation, SimulateAnswer, SimulateRequest } from './api/simulations.js'
 export { trialsMethods, troubledTrialsMax } from './api/trials.js'
 export type {
   DueTrial,

@@ -1,6 +1,8 @@
+import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
 import {
   foldTrials,
+  shownSimulations,
   shownTrials,
   trialSummaryText,
   trialsUnfoldedMax,
@@ -51,6 +53,9 @@ export function trialLines(
       ...(row.state === 'running' ? [`  To see its verdict later: ${show}`] : []),
     ]),
     isFolded && style.dim(`To see every trial: ${show} --verbose`),
+    shownSimulations(change).map(
+      ({ head, text, isWarning }) => `${isWarning ? style.yellow(head) : head}: ${text}`,
+    ),
   ])
 }
 
@@ -71,12 +76,14 @@ function rowLines({ head, state, required, note, results }: TrialRow, style: Sty
   ])
 }
 
-/** Returns the `--json` field, which is absent for a change that reaches no service. */
-export function trialsJson(change: ChangeView | undefined): {
+/** Returns the `--json` fields, which are absent for a change that reaches no service. */
+export function trialsJson(change: ChangeView | undefined): Pick<ChangeView, 'simulations'> & {
   readonly trials?: readonly ShownTrial[]
 } {
   const trials = change === undefined ? [] : shownTrials(change)
-  return trials.length === 0 ? {} : { trials }
+  return trials.length === 0
+    ? {}
+    : { trials, ...definedFields({ simulations: change?.simulations }) }
 }
 
 /** A job's log may have more readers than the values that a trial's text quotes. */

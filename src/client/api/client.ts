@@ -159,6 +159,21 @@ export function openClient(options: ConnectOptions): OpenedClient {
     return call(method, request, { target, isWrite: false }, callOptions)
   }
 
+  async function lease<Request, Response extends { readonly askAgainMs: number }>(
+    method: Method<Request, Response>,
+    request: Request,
+    callOptions: CallOptions | undefined,
+  ): Promise<Response> {
+    const how = { target: 'leader', isWrite: false, isLongPoll: true } as const
+    const longer = { deadlineMs: leaseDeadlineMs, ...callOptions }
+    const answer = await call(method, request, how, longer).catch((thrown: unknown) => {
+      if (callOptions?.signal?.aborted !== true) leaseConnections?.dropAll()
+      throw thrown
+    })
+    if (answer.askAgainMs > connectedRestMsMax) leaseConnections?.dropAll()
+    return answer
+  }
+
   const isLocal = options.local ?? false
   const readerOf = ({ reader = options.reader }: ConfigReadOptions) => (reader ? { reader } : {})
   const plain: PlainReads = {
@@ -371,18 +386,8 @@ export function openClient(options: ConnectOptions): OpenedClient {
       await ask(configMethods.report, report, undefined, callOptions)
     },
     turn: (question, callOptions) => ask(configMethods.turn, question, undefined, callOptions),
-    async leaseTrials(request, callOptions) {
-      const how = { target: 'leader', isWrite: false, isLongPoll: true } as const
-      const longer = { deadlineMs: leaseDeadlineMs, ...callOptions }
-      const answer = await call(trialsMethods.lease, request, how, longer).catch(
-        (thrown: unknown) => {
-          if (callOptions?.signal?.aborted !== true) leaseConnections?.dropAll()
-          throw thrown
-        },
-      )
-      if (answer.askAgainMs > connectedRestMsMax) leaseConnections?.dropAll()
-      return answer
-    },
+    leaseTrials: (request, callOptions) => lease(trialsMethods.lease, request, callOptions),
+    simulate: (request, callOptions) => lease(trialsMethods.simulate, request, callOptions),
     async adoption({ changeIds = [], paths = [] }, readOptions = {}) {
       const request = { changeIds, paths, local: readOptions.local ?? false }
       const { adoptions, revision } = await read(configMethods.adoption, request, readOptions)

@@ -50,6 +50,8 @@ import type {
   SampleOutcome,
   LeaseAnswer,
   LeaseRequest,
+  SimulateAnswer,
+  SimulateRequest,
 } from '../../wire/index.js'
 
 export type CaText = Uint8Array | string
@@ -467,6 +469,8 @@ export interface CountersignClient {
   turn(question: TurnQuestion, options?: CallOptions): Promise<Turn>
   /** Asks the leader which changes a unit should try (docs/reference/protocol.md#trials). It may wait a few seconds for news. */
   leaseTrials(request: LeaseRequest, options?: CallOptions): Promise<LeaseAnswer>
+  /** Offers the leader to run proposed flags over a unit's recent users. It may wait a few seconds for a question. */
+  simulate(request: SimulateRequest, options?: CallOptions): Promise<SimulateAnswer>
   /**
    * Returns how many units run each change, as one node knows it. A path stands for the change that last wrote it.
    * A prefix stands for those that its readers lack, which come first. Changes that were never active are left out.

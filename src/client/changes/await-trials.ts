@@ -8,6 +8,8 @@ import { shownTrials, trialGist } from '../../domain/wording/review/index.js'
 const waitMsMax = 10_000
 const pauseMs = { step: 100, most: 500 }
 const readMsMax = 2_000
+/** A simulation takes a moment and decides nothing, so nobody waits long for one. */
+const simulationMsMax = 700
 
 interface WaitOptions {
   /** All changes share this time. */
@@ -27,6 +29,9 @@ export async function awaitTrials(
   { waitMs = waitMsMax, signal, onWait }: WaitOptions = {},
 ): Promise<readonly ChangeView[]> {
   const endMs = performance.now() + waitMs
+  const simulationsEndMs = performance.now() + simulationMsMax
+  const runningText = (change: ChangeView): string | undefined =>
+    awaitedText(change, performance.now() < simulationsEndMs)
   const latest: ChangeView[] = []
   for (const change of changes) latest.push(await follow(change))
   return latest
@@ -54,9 +59,11 @@ export async function awaitTrials(
 }
 
 /** An emergency has no time to lose, and one failure is verdict enough. */
-function runningText(change: ChangeView): string | undefined {
+function awaitedText(change: ChangeView, awaitsSimulations: boolean): string | undefined {
   if (!isOpen(change) || change.kind === 'emergency') return undefined
   const trials = shownTrials(change)
   if (trials.some(({ state }) => state === 'failed')) return undefined
-  return trialGist(trials.filter(({ state }) => state === 'running'))
+  const isSimulated = awaitsSimulations && change.simulations?.some(({ isRunning }) => isRunning)
+  const gist = trialGist(trials.filter(({ state }) => state === 'running'))
+  return gist ?? (isSimulated === true ? 'simulation on recent users is running' : undefined)
 }

@@ -4,6 +4,7 @@ import { copyJson } from '../../base/copy-json.js'
 import { CountersignError } from '../../base/errors.js'
 import { covers, type Reads } from '../../base/prefixes.js'
 import { isObject } from '../../base/unknown-json.js'
+import { flagsFolderOf } from '../../domain/flags/index.js'
 import { hasPlaceholder, openWithParts } from '../../domain/formats/settings/sealed-parts.js'
 import {
   isEmptyMapping,
@@ -16,7 +17,7 @@ import { canonicalText, type Json } from '../../core/signing/index.js'
 import { freshText, type Freshness, type FreshnessEvents } from '../api/follow/index.js'
 import { sealedIn } from '../api/secrets/sealed-mark.js'
 import { openSealed, openSealedJson } from '../api/index.js'
-import type { OpenedSecrets, VersionedValue } from '../replica/index.js'
+import type { OpenedSecrets, UserSample, VersionedValue } from '../replica/index.js'
 import { joinedTreeOf } from '../../domain/formats/settings/several-prefixes.js'
 import { SettingNames, type ValuesView } from './setting-names.js'
 
@@ -103,6 +104,7 @@ type Listeners = { readonly [E in keyof ConfigEvents]: Set<(payload: ConfigEvent
 /** What keeps the values of a configuration up to date. */
 export interface Source {
   status(): Omit<ConfigStatus, 'revision'>
+  sampleFor?(folders: readonly string[]): UserSample
   close(): Promise<void>
 }
 
@@ -245,6 +247,12 @@ export class LiveConfig implements Config, FreshnessEvents {
     return this.#inFull(name).map((spelled) =>
       spelled.endsWith('/') ? `${names.pathOf(spelled.slice(0, -1))}/` : names.pathOf(spelled),
     )
+  }
+
+  /** Returns where to note the users of the flags under this name, so that proposed flags can be simulated on them. */
+  sampleFor(name: string): UserSample | undefined {
+    const folders = this.pathsOf(name).filter((path) => flagsFolderOf(path) === path)
+    return folders.length === 0 ? undefined : this.#source?.sampleFor?.(folders)
   }
 
   async close(): Promise<void> {

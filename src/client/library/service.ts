@@ -4,6 +4,7 @@ import { isLayoutPath, listOfPart, type RequestCounts } from '../../core/approva
 import { messageOf, type CountersignError } from '../../base/errors.js'
 import {
   refusalBy,
+  UserSample,
   waitingText,
   withinTime,
   type Fault,
@@ -38,6 +39,8 @@ interface Use {
 export class Service implements Program, Source {
   readonly #parts: Parts
   readonly #requests = new ServedRequests()
+  /** By their folders. All providers of the same flags share one, and so one allowance of answers. */
+  readonly #samples = new Map<string, UserSample>()
   #use: Use | undefined
   #onFirstValues: (() => void) | undefined
   #isClosed = false
@@ -135,6 +138,15 @@ export class Service implements Program, Source {
     const { freshness, unit } = this.#parts.source
     const { problem } = unit
     return { ...freshness, ...(problem && { problem }) }
+  }
+
+  sampleFor(folders: readonly string[]): UserSample {
+    const known = this.#samples.get(folders.join())
+    if (known !== undefined) return known
+    const sample = new UserSample()
+    this.#samples.set(folders.join(), sample)
+    this.#parts.source.simulateOn(sample, folders)
+    return sample
   }
 
   close(): Promise<void> {

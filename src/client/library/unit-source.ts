@@ -11,6 +11,7 @@ import type { TrustOptions } from '../api/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import {
+  answerSimulations,
   contactOf,
   Feed,
   FirstValues,
@@ -26,6 +27,7 @@ import {
   forgetCutOffs,
   type Program,
   type StagedSource,
+  type UserSample,
 } from '../replica/index.js'
 import type { CacheFile, CachedValues } from './cache-file.js'
 import { keepConfirmedEveryMs, usualStartMs } from './limits.js'
@@ -145,6 +147,20 @@ export class UnitSource {
     const of = { changeIds: changeIds.filter((id) => id !== ''), paths: this.#parts.prefixes }
     const asked = this.#opened.client.adoption(of, { signal, deadlineMs: usualStartMs })
     return (await asked.catch(() => undefined))?.value ?? []
+  }
+
+  /** Answers questions about proposed flags until it is closed. Only a service's own replicas speak for its users. */
+  simulateOn(sample: UserSample, folders: readonly string[]): void {
+    const { key, role } = this.#parts
+    const { isJob = false, isUnnamed = false } = role.supervised ?? {}
+    if (key === undefined || isJob || isUnnamed) sample.close()
+    else
+      void answerSimulations({
+        client: this.#opened.client,
+        folders,
+        sample,
+        signal: this.#stop.signal,
+      })
   }
 
   close({ hasLeft } = { hasLeft: true }): Promise<void> {

@@ -98,6 +98,7 @@ async function supervise(options: RunOptions, port: LocalPort | undefined): Prom
     },
   ).finally(restoreV8Settings)
   port?.dateBy(() => source.freshness.ageMs)
+  if (port !== undefined) source.simulateOn(port.sample, port.flagFolders)
   const { why } = source.freshness
   if (options.needsCurrentValues && why !== undefined) {
     const isDown = isOutage(why.code)

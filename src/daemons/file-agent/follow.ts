@@ -7,6 +7,7 @@ import { watchedIn, type Range } from '../../base/prefixes.js'
 import { isOutage, staleError, type Upstreams } from '../../client/api/follow/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import {
+  answerSimulations,
   Feed,
   FirstValues,
   ledgerOf,
@@ -123,6 +124,10 @@ async function follow(options: AgentOptions): Promise<void> {
     end()
   })
   signal.addEventListener('abort', () => installer.interrupt?.())
+  const { port } = options
+  if (options.key === undefined) port?.sample.close()
+  else if (port)
+    void answerSimulations({ client, signal, sample: port.sample, folders: port.flagFolders })
   try {
     if (outage) feed.follower.markStale(outage)
     await installer.start(outage === undefined)
@@ -130,7 +135,7 @@ async function follow(options: AgentOptions): Promise<void> {
   } catch (thrown) {
     if (!signal.aborted) throw thrown
   } finally {
-    await installer.stop().finally(done)
+    await installer.stop().finally(done).finally(end)
   }
 }
 

@@ -5,7 +5,7 @@ import { CountersignError } from '../../base/errors.js'
 import { covers } from '../../base/prefixes.js'
 import type { OpenedValues } from '../../client/api/secrets/secret-opener.js'
 import { LiveConfig } from '../../client/library/config.js'
-import { Values } from '../../client/replica/index.js'
+import { UserSample, Values } from '../../client/replica/index.js'
 import { sha256OfText } from '../../core/signing/index.js'
 import { flagsFolder } from '../../domain/flags/index.js'
 import { layoutPathsOver } from '../../domain/formats/settings/tree.js'
@@ -34,6 +34,9 @@ type TakeExport = (body: Uint8Array, format: MetricsFormat) => void
 
 export interface LocalPort {
   readonly url: string
+  /** The folders of the flags that it serves, and the recent users of those. */
+  readonly flagFolders: readonly string[]
+  readonly sample: UserSample
   /** From now on the port answers with these values, and with the secrets among them that are opened. */
   serve(values: Values, opened: OpenedValues): void
   /** `ageMs` says how long ago a node has confirmed the values, if that is known. Answers have it as `Age`. */
@@ -75,7 +78,7 @@ export async function openLocalPort(
 
 export function createLocalServer({ token, prefixes, unexpected }: PortOptions): Pick<
   LocalPort,
-  'serve' | 'dateBy' | 'onExport'
+  'flagFolders' | 'sample' | 'serve' | 'dateBy' | 'onExport'
 > & {
   readonly server: FastifyInstance
 } {
@@ -98,7 +101,9 @@ export function createLocalServer({ token, prefixes, unexpected }: PortOptions):
     done()
   })
   const events = new FlagEvents(readersMax)
+  const sample = new UserSample()
   addOfrepRoutes(server, {
+    noteUser: sample.note,
     prefixOf: () => '',
     flagsOf: () => current().flags,
     streamOf: () => stream,
@@ -119,7 +124,14 @@ export function createLocalServer({ token, prefixes, unexpected }: PortOptions):
     served = { source, flags: allFlagsIn(new LiveConfig(prefixes, values)) }
     if (changed.some((path) => covers(flagFolders, path))) events.announce('')
   }
-  return { server, serve, dateBy: (given) => (ageMs = given), onExport: (given) => (take = given) }
+  return {
+    server,
+    flagFolders,
+    sample,
+    serve,
+    dateBy: (given) => (ageMs = given),
+    onExport: (given) => (take = given),
+  }
 }
 
 /** A file agent also has the values of its files, which may be those of another program. */

@@ -42,6 +42,7 @@ import {
   checksBesideTrials,
   foldTrials,
   hasFailedTrial,
+  shownSimulations,
   shownTrials,
   trialAdvice,
   trialGist,
@@ -220,6 +221,9 @@ export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): J
   return {
     ...summaryOf(change),
     ...trialsOf(change),
+    ...(change.simulations && {
+      simulations: shownSimulations(change).map(({ head, text }) => `${head}: ${text}`),
+    }),
     revision: change.revision,
     kind: opened.body.kind,
     shortCode: shortCode(opened.contentDigest),

@@ -5,7 +5,7 @@ import type { CountersignError } from '../../base/errors.js'
 import { parseRequest } from '../../base/parse-request.js'
 import { badInput } from '../../base/failures.js'
 import { isObject } from '../../base/unknown-json.js'
-import { User, type Evaluated } from '../../domain/flags/index.js'
+import { User, type Context, type Evaluated } from '../../domain/flags/index.js'
 import { answerError, fromThrown, isTagKnown, leftOut } from '../../server/api/http/index.js'
 import type { FlagEvents } from './events.js'
 import type { Flags } from './flags.js'
@@ -24,6 +24,8 @@ interface OfrepOptions {
   /** The path and query at which a provider opens its stream. */
   readonly streamOf: (prefix: string) => string
   readonly events: FlagEvents
+  /** Gets the context of each request. */
+  readonly noteUser?: (context: Context) => void
   readonly unexpected: (error: CountersignError) => void
 }
 
@@ -42,7 +44,7 @@ export function addOfrepRoutes(server: FastifyInstance, options: OfrepOptions): 
 
     // Some providers leave the slashes of a key unescaped.
     scope.post(`${flagsRoute}/*`, { config }, (request, reply) => {
-      const [key = '', user] = [keyIn(request), userIn(request)]
+      const [key = '', user] = [keyIn(request), userIn(request, options)]
       const found = flagsOf(prefixOf(request)).find(key)?.(user)
       if (found !== undefined)
         return reply.code(found.kind === 'value' ? 200 : 400).send(resultOf(key, found))
@@ -52,7 +54,7 @@ export function addOfrepRoutes(server: FastifyInstance, options: OfrepOptions): 
     })
 
     scope.post(flagsRoute, { config }, (request, reply) => {
-      const [prefix, user] = [prefixOf(request), userIn(request)]
+      const [prefix, user] = [prefixOf(request), userIn(request, options)]
       const all = flagsOf(prefix).all()
       const body = JSON.stringify({
         flags: Array.from(all, ([key, evaluate]) => resultOf(key, evaluate(user))),
@@ -96,13 +98,14 @@ const keyIn = ({ params }: FastifyRequest): string | undefined =>
   (params as Readonly<Record<string, string | undefined>>)['*']
 
 /** Providers leave out a context that has no attributes. Throws INPUT_INVALID or TOO_LARGE. */
-function userIn({ body }: FastifyRequest): User {
+function userIn({ body }: FastifyRequest, { noteUser }: OfrepOptions): User {
   const example = 'Send JSON such as {"context":{"targetingKey":"user-1"}}.'
   const request = typeof body === 'string' && body !== '' ? parseRequest(body) : {}
   const context = isObject(request) ? (request['context'] ?? {}) : undefined
   if (!isObject(context)) throw badInput(`The request has no valid context. ${example}`)
   if (typeof (context['targetingKey'] ?? '') !== 'string')
     throw badInput(`The targetingKey must be a string. ${example}`)
+  noteUser?.(context)
   return new User(context)
 }
 

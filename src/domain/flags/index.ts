@@ -38,3 +38,14 @@ export {
   type Meaning,
   type StoredFlag,
 } from './words.js'
+export {
+  sampledContextBytesMax,
+  sampledUsersMax,
+  sampledUsersMin,
+  simulatedFlagBytesMax,
+  simulatedFlagsMax,
+  simulatedRulesMax,
+} from './simulation/limits.js'
+export { Simulator, type Sampled } from './simulation/simulator.js'
+export { rulesOf, type FlagEdit } from './simulation/tally.js'
+export type { FlagQuestion, SimulatedFlag, SimulatedRule, Simulation } from './simulation/types.js'

@@ -31,6 +31,7 @@ import type { Activation, EntryContent, MachineEvent } from '../../core/state-ma
 import type { CheckSummary, CheckView } from '../../core/state-machine/checks/standing.js'
 import type { ReadFilter } from './access/read-filter.js'
 import type { TrialSummary, TrialView } from './changes/trials-view.js'
+import type { Simulation } from '../flags/index.js'
 import type { Forecast } from '../rollouts/index.js'
 
 export interface EntryView {
@@ -551,6 +552,8 @@ export interface ChangeView extends ChangeSummary, TemporaryFacts {
   readonly arrival?: readonly string[]
   /** Set for an open change that running replicas read. Its figures move with their traffic. */
   readonly forecast?: Forecast
+  /** For an open change: what its flags do to the recent users of each program that has said so. */
+  readonly simulations?: readonly Simulation[]
   /** Set for an open change whose times need a word. */
   readonly timing?: TimingView
   /** The next `seq` that the person named in the query may use on this change. */

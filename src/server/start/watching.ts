@@ -18,7 +18,7 @@ import {
 } from '../node/index.js'
 import type { OpenedStores } from '../storage/index.js'
 import { NodeReports, reportTickMs, type Fleet } from '../api/reports/index.js'
-import { TrialDispatcher } from '../api/trials/index.js'
+import { Simulations, TrialDispatcher } from '../api/trials/index.js'
 import type { Engine } from './engine.js'
 import { keepDelivered, readDelivered } from '../storage/index.js'
 import { contactOf, noticeSources, publicAdoption } from './notice-sources.js'
@@ -115,6 +115,12 @@ async function startUnits(
 ): Promise<NodeReports> {
   // Units that wait for their turn ask for them many times at one index.
   const known = caches.recent<number, ReturnType<Fleet['deliveries']>>(1)
+  const dispatching = {
+    node,
+    reads: machine.reads,
+    clock: node.clock,
+    leads: () => node.leadership().role === 'leader',
+  }
   const units = new NodeReports({
     present: node.present,
     reads: machine.reads,
@@ -122,12 +128,8 @@ async function startUnits(
     peers: node.peerReports,
     trustedCas: () => certificates.identity.ca,
     review: node.serviceReview,
-    trials: new TrialDispatcher({
-      node,
-      reads: machine.reads,
-      clock: node.clock,
-      leads: () => node.leadership().role === 'leader',
-    }),
+    trials: new TrialDispatcher(dispatching),
+    simulations: new Simulations({ ...dispatching, random: Math.random }),
     deliveries: () => known.of(machine.status().appliedIndex, () => machine.reads.deliveries()),
     ...detected,
     key: await readServiceKey(config, 'detector'),

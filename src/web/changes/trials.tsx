@@ -2,6 +2,7 @@
 import {
   escapeLine,
   foldTrials,
+  shownSimulations,
   shownTrials,
   speaksAgainst,
   trialAdvice,
@@ -40,7 +41,8 @@ export function Trials({
   const trials = shownTrials(change)
   const services = trials.map(({ service }) => service)
   const rows = foldTrials(trials)
-  if (rows.length === 0) return null
+  const simulations = shownSimulations(change)
+  if (rows.length + simulations.length === 0) return null
   const folded = rows.slice(trialsUnfoldedMax)
   const against = folded.filter(speaksAgainst).length
   const advice = hasAdvice ? trialAdvice(change, 'Its author can revise or withdraw it.') : []
@@ -59,6 +61,11 @@ export function Trials({
           ))}
         </details>
       )}
+      {simulations.map(({ head, text, isWarning }, at) => (
+        <p key={at} class={`simulation notice ${isWarning ? 'warn' : 'plain'}`}>
+          <strong>{head}:</strong> {text}
+        </p>
+      ))}
       {advice.length > 0 && (
         <details class="quiet small">
           <summary>What to do next</summary>

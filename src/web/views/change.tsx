@@ -47,6 +47,7 @@ import { momentText } from '../parts/moments.js'
 import { Sources } from '../changes/sources.js'
 import { Units } from '../parts/units.js'
 import { updatedIndexOf, useLive } from '../store.js'
+import { useLooksForSimulation } from '../changes/simulation-looks.js'
 import { Trials } from '../changes/trials.js'
 
 export function Change({ id }: { readonly id: string }) {
@@ -65,9 +66,13 @@ function FetchedChange({ id }: { readonly id: string }) {
   if (followed.current.isOpen) followed.current.logTimeMs = logTimeMs
   // The worker and the change load beside the node's state, because each would otherwise cost a round trip of its own.
   useEffect(startCheckWorker, [])
+  const [looks, setLooks] = useState(0)
   const answer = useAnswer<ChangeAnswer>(
     changePath(id, signer?.person),
-    [updated, snapshot, followed.current.logTimeMs].join(),
+    [updated, snapshot, followed.current.logTimeMs, looks].join(),
+  )
+  useLooksForSimulation(answer.kind === 'ready' ? answer.value.change : undefined, () =>
+    setLooks((count) => count + 1),
   )
   followed.current.isOpen = answer.kind !== 'ready' || isOpen(answer.value.change.state)
   if (clusterId === undefined) return null

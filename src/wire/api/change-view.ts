@@ -39,6 +39,7 @@ import {
   type Converts,
 } from './message.js'
 import { forecast } from './forecast.js'
+import { simulation } from './simulations.js'
 import { promotionSource, rollout, rolloutSummary } from './rollout.js'
 import { refused } from './refusals.js'
 import { changeStates, rules, signedMessage } from './values.js'
@@ -373,6 +374,7 @@ export const change = message(() => v1.Change, {
   timing: optional(timing),
   arrival: optional(list(text)),
   forecast: optional(forecast),
+  simulations: optional(list(simulation)),
   nextSeq: uint64,
   challenge: optional(message(() => v1.Challenge, { size: uint64, root: text })),
   ...temporaryFields,

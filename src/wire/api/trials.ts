@@ -14,6 +14,7 @@ import {
   word,
   type Converts,
 } from './message.js'
+import { simulate } from './simulations.js'
 
 const { v1 } = countersign
 
@@ -107,4 +108,5 @@ export const trialsMethods = {
       version: text,
     }),
   ),
+  simulate,
 }

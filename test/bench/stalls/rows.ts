@@ -32,6 +32,7 @@ export const notMeasured: Readonly<Record<string, string>> = {
   'POST /invitations': 'does what Invitations.Record does',
   'GET /invitations': 'does what Invitations.ListRecords does',
   'Trials.Lease': 'needs a service that has joined, and reads the open changes in paced steps',
+  'Trials.Simulate': 'does the same, and reads their flags in paced steps',
   peerRecords: 'writes one small file when a member comes back on an older disk',
   tracing: 'is off unless a collector is configured, and works by the request',
 }

@@ -25,12 +25,14 @@ export class CountersignProvider implements Provider {
   readonly events = new OpenFeatureEventEmitter()
   readonly #config: Config
   readonly #prefix: string
+  readonly #sample: ReturnType<LiveConfig['sampleFor']>
   #unsubscribes: readonly (() => void)[] = []
 
   /** `prefix` is resolved like a name in {@link Config.get}. */
   constructor(config: Config, prefix = 'flags/') {
     this.#config = config
     this.#prefix = prefix
+    this.#sample = (config as Config & Partial<Pick<LiveConfig, 'sampleFor'>>).sampleFor?.(prefix)
   }
 
   initialize(): Promise<void> {
@@ -114,6 +116,7 @@ export class CountersignProvider implements Provider {
         errorCode,
         errorMessage,
       })
+    this.#sample?.note(context)
     const flag = this.#config.get(this.#prefix + key, null)
     if (flag === null && !this.#isSet(key))
       return failed(ErrorCode.FLAG_NOT_FOUND, `There is no flag ${key}.`)

@@ -357,6 +357,7 @@ export {
   type CurrentEntries,
   type OpenedRevision,
 } from './signed-content.js'
+export { shownSimulations } from './simulation-texts.js'
 export { forecastTexts } from './forecast-texts.js'
 export {
   requestFindingText,

@@ -137,7 +137,7 @@ export function startApi(options: ApiOptions): Promise<Api> {
   const refuse: ServeOptions['refuse'] = (method, request) => refuseCall(node, method, request)
   const isLeader = (): boolean => node.status().raft.role === 'leader'
   const units = options.units ?? noUnits
-  const { trials } = units
+  const { trials, simulations } = units
   const adoptionFor = (reader: ReaderIdentity): AdoptionSource => ({
     node: nodeFor(node, reader),
     units,
@@ -146,7 +146,10 @@ export function startApi(options: ApiOptions): Promise<Api> {
     refuse,
     isLeader,
     adoptionFor,
-    onStop: () => trials?.release(),
+    onStop: () => {
+      trials?.release()
+      simulations?.release()
+    },
     reports: options.units?.intake,
     sightings: options.units?.sightings,
   }
@@ -172,8 +175,8 @@ export function startApi(options: ApiOptions): Promise<Api> {
     addService(incidentsMethods, (reader) =>
       incidentsService({ ...context, units }, nodeFor(node, reader)),
     )
-    if (trials !== undefined) {
-      addService(trialsMethods, (reader) => trialsService(context, trials, reader))
+    if (trials !== undefined && simulations !== undefined) {
+      addService(trialsMethods, (reader) => trialsService(context, { trials, simulations }, reader))
     }
     const { invitations } = options
     if (invitations !== undefined) {

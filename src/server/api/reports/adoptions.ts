@@ -22,7 +22,7 @@ import {
 } from '../../../domain/rollouts/index.js'
 import type { ConfigReads, ServiceReviewPort, UnitsPort } from '../../node/ports/index.js'
 import type { DeliveredChange, ReaderFinding } from '../../../domain/queries/index.js'
-import type { TrialDispatcher } from '../trials/index.js'
+import type { Simulations, TrialDispatcher } from '../trials/index.js'
 import { withVerdict } from './advice.js'
 import type { SkippedStagesCheck } from './skipped-stages.js'
 import { noIncidentNews, type IncidentNews } from './incident-news.js'
@@ -55,6 +55,7 @@ interface Findings {
 export interface Fleet extends UnitsPort {
   readonly review?: ServiceReviewPort | undefined
   readonly trials?: TrialDispatcher | undefined
+  readonly simulations?: Simulations | undefined
   readonly turnTimes?: TurnTimes
   readonly skippedStages?: SkippedStagesCheck
   readonly incidents: IncidentNews

@@ -7,7 +7,7 @@ import { timeSlices } from '../../../base/time-slices.js'
 import { TurnTimes, type KnownUnit, type Taken } from '../../../domain/rollouts/index.js'
 import type { Clock, PassedReports, PeerReports, PresentState } from '../../node/ports/index.js'
 import type { Envelope, Signer } from '../../../core/signing/index.js'
-import type { TrialProgram } from '../../../wire/index.js'
+import type { KnownSimulation, TrialProgram } from '../../../wire/index.js'
 import type { ReaderFinding } from '../../../domain/queries/index.js'
 import { activeOwnerOf } from '../access/index.js'
 import { findStragglers, type Fleet } from './adoptions.js'
@@ -24,7 +24,7 @@ import { TurnQueues, type DeliveryReads } from './turn-queues.js'
 
 export interface NodeReportsOptions extends Pick<
   Fleet,
-  'deliveries' | 'findings' | 'review' | 'signalProblems' | 'trials'
+  'deliveries' | 'findings' | 'review' | 'signalProblems' | 'simulations' | 'trials'
 > {
   readonly present: PresentState
   readonly reads: SurveyReads & SkippedStagesReads & DeliveryReads
@@ -50,6 +50,7 @@ interface Outgoing {
   readers?: readonly ReaderFinding[]
   guests?: readonly ReaderFinding[]
   trialPrograms?: readonly TrialProgram[]
+  simulations?: readonly KnownSimulation[]
 }
 
 export class NodeReports implements Fleet {
@@ -58,6 +59,7 @@ export class NodeReports implements Fleet {
   readonly findings: Fleet['findings']
   readonly review: Fleet['review']
   readonly trials: Fleet['trials']
+  readonly simulations: Fleet['simulations']
   readonly incidents: IncidentSurvey
   readonly skippedStages: SkippedStagesCheck
   readonly intake: ReportIntake
@@ -82,6 +84,7 @@ export class NodeReports implements Fleet {
     this.findings = options.findings
     this.review = options.review
     this.trials = options.trials
+    this.simulations = options.simulations
     this.deliveries = options.deliveries
     this.signalProblems = options.signalProblems
     this.#survey = new ReaderSurvey(
@@ -172,9 +175,13 @@ export class NodeReports implements Fleet {
 
   /** News that a busy peer misses is repeated later. */
   #passOnTrials(): void {
-    const news = this.trials?.tick() ?? []
-    if (news.length === 0) return
-    for (const peer of this.#options.peers.ids()) this.#to(peer).trialPrograms = news
+    const programs = this.trials?.tick() ?? []
+    const simulations = this.simulations?.tick() ?? []
+    if (programs.length + simulations.length === 0) return
+    for (const peer of this.#options.peers.ids()) {
+      if (programs.length > 0) this.#to(peer).trialPrograms = programs
+      if (simulations.length > 0) this.#to(peer).simulations = simulations
+    }
     this.#flushSoon()
   }
 
@@ -245,11 +252,12 @@ export class NodeReports implements Fleet {
     }
     const news = {
       missed: [...outgoing.missed],
-      ...definedFields(outgoing, ['guests', 'readers', 'trialPrograms']),
+      ...definedFields(outgoing, ['guests', 'readers', 'simulations', 'trialPrograms']),
     }
     if (this.#options.peers.send(peer, { envelopes, ...news })) {
       delete outgoing.guests
       delete outgoing.readers
+      delete outgoing.simulations
       delete outgoing.trialPrograms
       outgoing.reports.splice(0, envelopes.length)
       outgoing.bytes -= bytes
@@ -263,6 +271,7 @@ export class NodeReports implements Fleet {
     if (passed.readers ?? passed.guests)
       this.#survey.heard(from, passed.readers ?? [], passed.guests ?? [])
     if (passed.trialPrograms) this.trials?.hear(passed.trialPrograms)
+    if (passed.simulations) this.simulations?.hear(passed.simulations)
     if (this.#incomingBytes > waitingReportBytesMax) return
     const bytes = passed.envelopes.reduce((sum, { body }) => sum + body.length, 256)
     this.#incomingBytes += bytes

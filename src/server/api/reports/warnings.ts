@@ -61,7 +61,14 @@ export function* warnedChange(
   const chosen = document?.choices && document.stages === 'none' ? pathsOfStanding(document) : []
   const arrival = yield* arrivalAt(port, chosen.filter(maySee))
   const forecast = yield* forecastOf(now, port, { body, terms: change }, maySee)
-  return { ...tried, ...arrival, ...forecast, ...(warnings.length > 0 && { warnings }) }
+  const simulated = open && port.simulations ? yield* port.simulations.on(change, maySee) : {}
+  return {
+    ...tried,
+    ...arrival,
+    ...forecast,
+    ...simulated,
+    ...(warnings.length > 0 && { warnings }),
+  }
 }
 
 export function* warnedPreview(

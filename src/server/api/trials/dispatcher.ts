@@ -11,7 +11,6 @@ import { definedFields } from '../../../base/defined-fields.js'
 import { CountersignError } from '../../../base/errors.js'
 import { paced } from '../../../base/pacing.js'
 import { atOnce, type Steps } from '../../../base/steps.js'
-import { timeSlices } from '../../../base/time-slices.js'
 import type { Clock, NodePort } from '../../node/ports/index.js'
 import type { ChangeView, MachineReads, TrialView } from '../../../domain/queries/index.js'
 import { sha256OfText } from '../../../core/signing/index.js'
@@ -21,6 +20,7 @@ import { awaitedOf, dueTrials, isUnderWay, runnerOf } from './due.js'
 import { Leases } from './leases.js'
 import { gatherProgramsMs, longPollMs } from './limits.js'
 import { OpenTrials, openTrialsOf, type OpenTrial, type TrialReads } from './open-trials.js'
+import { WaitingCalls } from './waiting-calls.js'
 import { levelTooLow } from '../../../domain/wording/documents/index.js'
 
 export interface DispatcherOptions {
@@ -34,19 +34,15 @@ export class TrialDispatcher {
   readonly #options: DispatcherOptions
   readonly #leases: Leases
   readonly #open: OpenTrials
-  /** Wakes the call that waits for news, by service and program. Its argument says whether the call must end. */
-  readonly #waiting = new Map<Id, Map<Id, (isOver: boolean) => void>>()
-  #lastUpdate: Promise<unknown> = Promise.resolve()
-  #nextUpdate: Promise<void> | null = null
+  readonly #waiting: WaitingCalls
   #leads = false
   #hasLevel = false
 
   constructor(options: DispatcherOptions) {
     this.#options = options
     this.#leases = new Leases(() => options.clock.monotonicMs())
-    this.#open = new OpenTrials(options.reads, (service) => {
-      for (const wake of this.#waiting.get(service)?.values() ?? []) wake(false)
-    })
+    this.#waiting = new WaitingCalls(options.clock)
+    this.#open = new OpenTrials(options.reads, (service) => this.#waiting.wake(service))
   }
 
   /** Answers a unit of an authenticated service. Throws NOT_LEADER, FEATURE_LEVEL, NOT_A_CHECKER or QUOTA_EXCEEDED. */
@@ -63,7 +59,7 @@ export class TrialDispatcher {
       this.#leads = true
     }
     this.#admit(service)
-    await this.#update()
+    await this.#open.catchUp()
     if (unit === undefined) return this.#answer(service, request, 0)
     const obstacle = request.obstacle ?? (this.#hasTrialKey(service) ? undefined : 'no-key')
     const { askAgainMs, hangUp } = this.#leases.ask(service, unit, {
@@ -79,7 +75,7 @@ export class TrialDispatcher {
     })
     const untilMs = clock.monotonicMs() + longPollMs
     for (let isOver = false; !isOver && answer.version === known;) {
-      isOver = await this.#news(service, program, untilMs)
+      isOver = await this.#waiting.news(service, program, untilMs)
       answer = this.#answer(service, request, 0)
     }
     isWaiting = false
@@ -93,7 +89,7 @@ export class TrialDispatcher {
     this.#leads = this.#options.leads()
     if (!this.#leads) this.release()
     // The next call reports a state that cannot be read.
-    if (this.#waiting.size > 0) this.#update().catch(() => undefined)
+    if (this.#waiting.services > 0) this.#open.catchUp().catch(() => undefined)
     return this.#leads ? news : []
   }
 
@@ -103,7 +99,7 @@ export class TrialDispatcher {
 
   /** Answers the calls that wait. */
   release(): void {
-    for (const calls of this.#waiting.values()) for (const wake of calls.values()) wake(true)
+    this.#waiting.release()
   }
 
   *withRunners(change: ChangeView): Steps<ChangeView> {
@@ -170,34 +166,6 @@ export class TrialDispatcher {
       isObsolete: trying !== undefined && trials.get(trying.changeId)?.revision !== trying.revision,
     }
     return { ...content, askAgainMs, version: sha256OfText(JSON.stringify(content)).slice(0, 16) }
-  }
-
-  /** Waits until a change of the service is touched. Resolves with true if the call must end instead. */
-  #news(service: Id, program: Id, untilMs: number): Promise<boolean> {
-    const { clock } = this.#options
-    // One call waits for each program, so a key cannot fill the node with waiting calls.
-    this.#waiting.get(service)?.get(program)?.(true)
-    return new Promise((resolve) => {
-      const calls = this.#waiting.get(service) ?? new Map<Id, typeof wake>()
-      const wake = (isOver: boolean): void => {
-        cancel()
-        calls.delete(program)
-        if (calls.size === 0) this.#waiting.delete(service)
-        resolve(isOver)
-      }
-      const cancel = clock.after(Math.max(0, untilMs - clock.monotonicMs()), () => wake(true))
-      this.#waiting.set(service, calls.set(program, wake))
-    })
-  }
-
-  /** Resolves after an update that began after this call. Callers that wait together share one. */
-  #update(): Promise<void> {
-    this.#nextUpdate ??= this.#lastUpdate.then(() => {
-      this.#nextUpdate = null
-      return timeSlices.run(this.#open.update())
-    })
-    this.#lastUpdate = this.#nextUpdate.catch(() => undefined)
-    return this.#nextUpdate
   }
 
   #admit(service: Id): void {

@@ -1,1 +1,2 @@
 export { TrialDispatcher } from './dispatcher.js'
+export { Simulations } from './simulations.js'

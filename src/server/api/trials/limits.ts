@@ -22,3 +22,11 @@ export const gatherProgramsMs = 6000
 export const duePerAuthorMax = 16
 /** Repeats of an inconclusive trial leave this many attempts for `--recheck`. */
 export const attemptsSpared = 20
+/** The replicas of a program that do not simulate its flags together ask once in `gap`, or in `gapPerService` for each service. */
+export const samplerRestMs = { gap: 15_000, gapPerService: 200, most: 4 * 60 * 60 * 1000 }
+/** With more services, the calls of those that simulate do not wait, and so leave room for other calls. */
+export const waitingSamplersMax = 256
+/** The leader repeats a simulation this often, and the other nodes keep it for that long. */
+export const simulationMs = { retell: 10_000, kept: 120_000 }
+/** The paths in one folder directly under `flags/`. A larger one is not simulated. */
+export const flagPathsMax = 1000

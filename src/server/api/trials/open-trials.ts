@@ -9,6 +9,7 @@ import {
 } from '../../../core/approval/index.js'
 import { paced } from '../../../base/pacing.js'
 import { mapInSteps, type Steps } from '../../../base/steps.js'
+import { timeSlices } from '../../../base/time-slices.js'
 import type { MachineReads, TrialSubject, TrialView } from '../../../domain/queries/index.js'
 
 export type TrialReads = Pick<
@@ -63,6 +64,8 @@ export class OpenTrials {
   readonly #byService = new Map<Id, Map<Hex16, OpenTrial>>()
   readonly #byChange = new Map<Hex16, readonly OpenTrial[]>()
   #mark: Parameters<TrialReads['touched']>[0]
+  #lastUpdate: Promise<unknown> = Promise.resolve()
+  #nextUpdate: Promise<void> | null = null
 
   constructor(reads: TrialReads, changed: (service: Id) => void) {
     this.#reads = reads
@@ -73,8 +76,22 @@ export class OpenTrials {
     return this.#byService.get(service) ?? new Map()
   }
 
-  /** Catches up with the state. Only one update may run at a time. */
-  *update(): Steps<void> {
+  /** False until it has caught up once. */
+  get isKnown(): boolean {
+    return this.#mark !== undefined
+  }
+
+  /** Resolves after an update that began after this call. Callers that wait together share one. */
+  catchUp(): Promise<void> {
+    this.#nextUpdate ??= this.#lastUpdate.then(() => {
+      this.#nextUpdate = null
+      return timeSlices.run(this.#update())
+    })
+    this.#lastUpdate = this.#nextUpdate.catch(() => undefined)
+    return this.#nextUpdate
+  }
+
+  *#update(): Steps<void> {
     const { mark, names } = this.#reads.touched(this.#mark)
     // People, keys, rules and restrictions bear on every change.
     const isAll = this.#mark === undefined || names === null || names.some(isSystemPath)

@@ -200,6 +200,7 @@ function methodsFor({ changeIds, last, prefixes, paths, messages }: Subjects): T
       'Changes/ListStanding': [{}],
       'Services/List': [{}],
       'Services/Get': [{ name: 'shop' }],
+      'Trials/Simulate': [{ unit: 'u1', folders: ['/prod/flags/'] }],
       'Trials/Lease': [{ program: 'web', reads: ['/'] }],
       ...Object.fromEntries(
         ['Propose', 'Decide', 'Comment', 'Stage', 'Withdraw', 'Activate', 'Rollback'].map(
