@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { CountersignError } from '../../base/errors.js'
 import { timeSlices } from '../../base/time-slices.js'
-import { User } from '../../domain/flags/index.js'
+import { User, type Context } from '../../domain/flags/index.js'
 import { answerError, fromThrown, isTagKnown, leftOut } from '../../server/api/http/index.js'
 import { contextIn } from './context.js'
 import type { FlagEvents } from './events.js'
@@ -24,6 +24,8 @@ interface OfrepOptions {
   /** The path and query at which a provider opens its stream. */
   readonly streamOf: (prefix: string) => string
   readonly events: FlagEvents
+  /** Gets the context of each request. */
+  readonly noteUser?: (context: Context) => void
   readonly unexpected: (error: CountersignError) => void
 }
 
@@ -42,7 +44,8 @@ export function addOfrepRoutes(server: FastifyInstance, options: OfrepOptions): 
 
     // Some providers leave the slashes of a key unescaped.
     scope.post(`${flagsRoute}/*`, { config }, (request, reply) => {
-      const [key = '', user] = [keyIn(request), userIn(request)]
+      const key = keyIn(request) ?? ''
+      const user = userIn(request, options)
       const answer = flagsOf(prefixOf(request)).find(key)?.(user)
       if (answer !== undefined)
         return reply
@@ -55,7 +58,8 @@ export function addOfrepRoutes(server: FastifyInstance, options: OfrepOptions): 
     })
 
     scope.post(flagsRoute, { config }, async (request, reply) => {
-      const [prefix, user] = [prefixOf(request), userIn(request)]
+      const prefix = prefixOf(request)
+      const user = userIn(request, options)
       const flags = await answerAll(flagsOf(prefix), user)
       const streams = [{ type: 'sse', endpoint: { requestUri: streamOf(prefix) } }]
       const body = Buffer.from(`{"flags":[${flags}],"eventStreams":${JSON.stringify(streams)}}`)
@@ -96,7 +100,11 @@ function refuseOfrep(reply: FastifyReply, error: CountersignError): object {
 const keyIn = ({ params }: FastifyRequest): string | undefined =>
   (params as Readonly<Record<string, string | undefined>>)['*']
 
-const userIn = ({ body }: FastifyRequest): User => new User(contextIn(body))
+function userIn({ body }: FastifyRequest, { noteUser }: OfrepOptions): User {
+  const context = contextIn(body)
+  noteUser?.(context)
+  return new User(context)
+}
 
 /** The caller chooses the context, and a large one makes each flag slow. So others get their turn in between. */
 async function answerAll(flags: Flags, user: User): Promise<string> {
