@@ -8,6 +8,7 @@ import { internalError } from '../base/crash.js'
 import { withMembers, type CliEnvironment, type TextSink } from './environment.js'
 import type { KnownCluster } from './known-clusters.js'
 import { failureJson, type Output } from './output.js'
+import { withoutViaVariable } from './route.js'
 import type { Session } from './session.js'
 import type { SharedOptions } from './shared-options.js'
 import { escapeLine } from './terminal-text.js'
@@ -126,9 +127,7 @@ class SharedTerminal {
         return ask()
       })
     const name = escapeLine(cluster)
-    return withMembers(environment, {
-      // The variable leads to one cluster. Each has its own remembered way.
-      variables: { ...environment.variables, COUNTERSIGN_VIA: '' },
+    return withMembers(withoutViaVariable(environment), {
       stdout: holding(environment.stdout),
       stderr: holding(environment.stderr),
       ask: (question, how) => asking(() => environment.ask(`${name}: ${question}`, how)),

@@ -8,7 +8,7 @@ import { parseAddress } from '../base/address.js'
 import { CountersignError, messageOf } from '../base/errors.js'
 import { usage } from '../base/failures.js'
 import type { ClusterDirectory } from '../client/api/index.js'
-import type { CliEnvironment } from './environment.js'
+import { withMembers, type CliEnvironment } from './environment.js'
 import { listFolder } from './known-clusters.js'
 import type { Output } from './output.js'
 import type { SharedOptions } from './shared-options.js'
@@ -101,6 +101,11 @@ export class Route {
       return `This command goes through ${via}, but ${why}. Check the load balancer, or start the port forwarding again. To change the address, add --via <host:port> or --via none.`
     }
   }
+}
+
+/** The variable leads to one cluster. A command that also reaches others takes the remembered way to each of those. */
+export function withoutViaVariable(environment: CliEnvironment): CliEnvironment {
+  return withMembers(environment, { variables: { ...environment.variables, COUNTERSIGN_VIA: '' } })
 }
 
 export function rememberedVia(

@@ -14,6 +14,8 @@ export interface TerminalOptions {
   /** Replaces the network client. */
   readonly client?: CountersignClient
   readonly connectOptions?: Partial<ConnectOptions>
+  /** Receives the options of each connection. */
+  readonly connected?: (how: ConnectOptions) => void
   /** Makes the real client connect without TLS. */
   readonly plaintext?: true
   /** The lines that the user types, in order. If given, stdin is a terminal. A function runs while the prompt waits. */
@@ -99,12 +101,14 @@ export async function run(argv: readonly string[], options: TerminalOptions): Pr
         ? Promise.reject(new Error('there is no screen'))
         : Promise.resolve(options.screen(events)),
     wallMs: () => options.wallMs ?? Date.now(),
-    connect: (where) =>
-      Promise.resolve(
+    connect: (where) => {
+      options.connected?.(where)
+      return Promise.resolve(
         options.clients?.get(where.addresses[0] ?? '') ??
           options.client ??
           connect({ ...where, ...options.connectOptions, plaintext: options.plaintext === true }),
-      ),
+      )
+    },
     onInterrupt: (listener) => {
       if (options.isInterrupted === true || options.interrupt?.aborted === true)
         setImmediate(listener)

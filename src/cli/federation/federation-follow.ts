@@ -41,7 +41,7 @@ import { findOrMakeKey } from '../join/find-or-make-key.js'
 import { joinAsMember } from '../join/member.js'
 import { keyFileOf } from '../joined-services.js'
 import { hasCluster } from '../known-clusters.js'
-import { Route } from '../route.js'
+import { Route, withoutViaVariable } from '../route.js'
 import { following, type Session } from '../session.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 import { approveAllLine } from '../standing/renew.js'
@@ -168,7 +168,7 @@ const clusterIdOf = (invitation: Invitation): string =>
 
 /** The user's key, addresses and route are those of the own cluster, and must not reach the other one or the courier. */
 function awayFrom(session: Session, invitation: Invitation | undefined): Session {
-  const route = new Route(session.environment, {})
+  const route = new Route(withoutViaVariable(session.environment), {})
   if (invitation !== undefined) route.choose({ ...invitation, clusterId: clusterIdOf(invitation) })
   const environment = following(route, session.environment)
   return { ...session, environment, route, options: { yes: true }, isFolderNamed: true }
