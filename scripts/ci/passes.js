@@ -82,6 +82,7 @@ export const passes = {
     { name: 'day demo', npm: 'run day-demo', ...stableLeader },
     { name: 'incident demo', npm: 'run incident-demo', cores: 1, tools: ['prometheus'] },
     { name: 'deploy demo', npm: 'run deploy-demo', ...stableLeader, tools: ['kubernetes', 'ssh', 'prometheus'] },
+    { name: 'regions demo', npm: 'run regions-demo', ...stableLeader },
     { name: 'outages', ...stableLeader,
       npm: 'run outages -- --only blank-field,health-check,removed-minimum,crash-loop --harmless 2 --staged-only --heartbeat-ms 6000' },
     { name: 'outage of haproxy', npm: 'run outages -- --only wrong-port', ...stableLeader, tools: ['haproxy'] },

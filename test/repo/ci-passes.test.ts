@@ -40,6 +40,7 @@ await t.test('--all runs every suite, in its full size', async (t) => {
     'demo',
     'incident-demo',
     'deploy-demo',
+    'regions-demo',
     'attack',
     'chaos:life',
     'scenario -- 18',

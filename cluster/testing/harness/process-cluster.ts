@@ -17,7 +17,7 @@ import type { Json, Signer } from '../../../src/core/signing/index.js'
 import { readKeyFile } from '../../../src/core/signing/key-file.js'
 import { launch, type RunningCluster } from '../../../src/tasks/provisioning/launcher/index.js'
 import { AddressPool } from './address-pool.js'
-import { programPath, runProgram } from './program.js'
+import { programPath, runProgram, withoutOwnClusters } from './program.js'
 
 /** The output of a command with `--json`. */
 export type Outcome =
@@ -44,6 +44,8 @@ export interface ProcessClusterOptions {
   readonly environment?: Readonly<Record<string, string>>
   /** The person whose key signs the reads of `client`. By default they are anonymous. */
   readonly readAs?: string | undefined
+  /** The folder in which `init` lists the cluster, for `--cluster`. By default it is listed nowhere. */
+  readonly configHome?: string
   /** Called after `init`, before the nodes first start. */
   readonly prepare?: (directory: string) => Promise<void>
 }
@@ -97,6 +99,7 @@ export class ProcessCluster {
     const places = await new AddressPool().nodeOptions(nodes)
     const made = await runProgram(['init', ...initOptions, '--dir', directory, ...places], {
       program,
+      environment: { XDG_CONFIG_HOME: options.configHome ?? withoutOwnClusters.XDG_CONFIG_HOME },
     })
     if (made.code !== 0) throw new Error(`countersign init failed:\n${made.stderr}${made.stdout}`)
     await options.prepare?.(directory)
