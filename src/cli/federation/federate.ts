@@ -14,9 +14,11 @@ import { escapeLine } from '../terminal-text.js'
 import {
   explainRest,
   findOutdated,
+  Memory,
   readFollowed,
   survey,
   takeStep,
+  withoutOldHistory,
   type Author,
   type Followed,
   type Route,
@@ -33,8 +35,6 @@ const retryAfterMs = 10 * 60 * 1000
 /** The shorter wait for a step that only needs the other cluster's nodes to cosign again. */
 const soonMs = 60 * 1000
 const reportEveryMs = 60 * 1000
-/** The other looks cover only the newest changes under each prefix. */
-const newest = { limit: 200 }
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -73,7 +73,7 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 Run it next to this cluster. It polls the other clusters; they never connect to
 this one. \`federation follow\` makes the folder for its --dir.
-It keeps no state: you can restart it or run several.
+It stores nothing: you can restart it or run several.
 It can sign as a service whose key has the use "propose". Such a key can propose
 only verified changes (docs/operating/federation.md).
 With --json each event is one line. result.event is brought, noted, outdated,
@@ -121,13 +121,14 @@ function importerOf(session: Session, route: Route, author: Omit<Author, 'nowMs'
   const cluster = route.name
   const retryAt = new Map<string, number>()
   const reported = new Set<string>()
+  const memory = new Memory()
   let lookAtAllMs = 0
   let exitCode = 0
   /** The error code of each step that has failed at its last attempt. */
   const failedSteps = new Map<string, string>()
-  /** The first error code of the current look, or empty. */
+  /** The first error code of the current look, or empty. A missing secret goes first, because the nodes ask people for it. */
   let stuck = ''
-  let reportAtMs = 0
+  let lastReport = { atMs: -Infinity, stuck }
 
   /** Returns the exit code of the first failure, or 0. */
   return async function look(): Promise<number> {
@@ -137,8 +138,10 @@ function importerOf(session: Session, route: Route, author: Omit<Author, 'nowMs'
       for (const note of await findOutdated(route, followed))
         warn(note, { event: 'outdated', note })
       const isAll = environment.wallMs() >= lookAtAllMs
+      await memory.check(route, followed)
+      if (isAll) memory.relist()
       for (let isMoving = true; isMoving;) {
-        const all = await survey(route, followed, isAll ? {} : newest)
+        const all = withoutOldHistory(await survey(route, followed, memory))
         let hasBrought = false
         for (const one of all) hasBrought = (await bring(followed, one)) || hasBrought
         isMoving = hasBrought && all.some(({ isBehind }) => isBehind)
@@ -156,8 +159,9 @@ function importerOf(session: Session, route: Route, author: Omit<Author, 'nowMs'
   }
 
   async function reportIfDue(): Promise<void> {
-    if (environment.wallMs() < reportAtMs) return
-    reportAtMs = environment.wallMs() + reportEveryMs
+    const atMs = environment.wallMs()
+    if (stuck === lastReport.stuck && atMs < lastReport.atMs + reportEveryMs) return
+    lastReport = { atMs, stuck }
     await reportCourier(session, author, { source: cluster, failure: stuck }).catch(
       (thrown: unknown) => {
         const { message } = CountersignError.from(thrown)
@@ -184,6 +188,7 @@ function importerOf(session: Session, route: Route, author: Omit<Author, 'nowMs'
     const nowMs = environment.wallMs()
     // A new document may fix what has failed under the old one.
     const step = `${followed.modRevision} ${there} ${next}`
+    if (surveyed.stuck === 'SECRET_MISSING') stuck = surveyed.stuck
     stuck ||=
       surveyed.stuck ??
       (next === 'propose' && lacking.length === 0 ? '' : (failedSteps.get(step) ?? ''))

@@ -14,6 +14,7 @@ import {
   findOutdated,
   readFollowed,
   survey,
+  withoutOldHistory,
   type Route,
   type Surveyed,
   type Viewer,
@@ -41,10 +42,11 @@ export function define(command: Command, open: OpenSession): void {
     const routes = await openRoutes(session, texts)
     const answers = await Promise.all(routes.map((route) => answerOf(route, viewer)))
     for (const { there } of routes) there.close()
+    const shown = answers.map((one) => ({ ...one, changes: withoutOldHistory(one.changes) }))
     output.result({ clusters: answers.map(answerJson) }, () => [
       ...table(
         ['CLUSTER', 'CHANGE', 'THERE', 'HERE', 'PROPOSAL', 'ROLLBACK', 'TITLE'],
-        answers.flatMap((answer) =>
+        shown.flatMap((answer) =>
           answer.changes.map((one) => [
             answer.name,
             shortId(one.there.changeId),
@@ -56,9 +58,12 @@ export function define(command: Command, open: OpenSession): void {
           ]),
         ),
       ),
-      ...whyLines(answers),
+      ...whyLines(shown),
     ])
     output.note('Only changes that became active there since a prefix is followed are listed.')
+    const leftOut = countIn(answers) - countIn(shown)
+    if (leftOut > 0 && !output.json)
+      output.note(`Older changes that need nothing: ${leftOut}. --json lists them.`)
     for (const { name, outdated, error } of answers) {
       for (const note of outdated ?? []) output.warn(escapeLine(note))
       if (error === undefined) continue
@@ -67,6 +72,9 @@ export function define(command: Command, open: OpenSession): void {
     }
   })
 }
+
+const countIn = (answers: readonly Answer[]): number =>
+  answers.reduce((sum, { changes }) => sum + changes.length, 0)
 
 /** A person's key is not used for previews, because the nodes would answer for that person and not for a courier. */
 async function viewerOf(session: Session): Promise<Viewer> {

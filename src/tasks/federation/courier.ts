@@ -19,7 +19,6 @@ import {
   composeProposal,
   featureLevelMax,
   openRevision,
-  readCurrent,
   readLevel,
   requestOfInverse,
   signAsync,
@@ -32,12 +31,7 @@ import { exactOps, previewMessage, quotableReason, tierIn } from '../../client/c
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { maxOf } from '../../base/lists.js'
-import {
-  carriedOps,
-  checkOrigin,
-  listedNodesOf,
-  type ProvenOrigin,
-} from '../../core/state-machine/index.js'
+import { checkOrigin, listedNodesOf, type ProvenOrigin } from '../../core/state-machine/index.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
 import { falseAlarmsIn, withFalseAlarms } from '../../domain/risk/index.js'
 import { checkCheckpoint } from '../../core/audit/index.js'
@@ -49,6 +43,7 @@ import {
 } from '../../core/audit/receipt/index.js'
 import { decodePersonKey, type AsyncSigner } from '../../core/signing/index.js'
 import { readSigners, type Followed, type Route } from './followed.js'
+import { findLocalWrites } from './local-writes.js'
 import type { Surveyed } from './survey.js'
 
 export interface Author {
@@ -184,11 +179,7 @@ async function carried(
   { proven, parts, origin }: VerifiedOrigin,
 ): Promise<ProposalRequest> {
   const { here, name } = route
-  const all = carriedOps(proven.body.ops, cluster)
-  const secrets = pathsOf(all.filter((op) => 'sealed' in op))
-  const { entries } = await readCurrent(here, pathsOf(all.filter((op) => op.action === 'delete')))
-  // Like the nodes, skip the deletion of a path that does not exist locally.
-  const ops = all.filter((op) => (op.action === 'put' ? !('sealed' in op) : entries.has(op.path)))
+  const { ops, secrets } = await findLocalWrites(route, cluster, proven.body)
   const leftOut = pathsOf(proven.body.ops).filter((path) => pathHere(path, cluster.carry) === null)
   const mayReport = hasFeature(await readLevel(here), 'wholeImports')
   const source = note === undefined ? name : `${name} (${note})`

@@ -10,6 +10,7 @@ import {
   type FederatedCluster,
   type Hex16,
   type Path,
+  type ProposeBody,
 } from '../../core/approval/index.js'
 import { ignoring } from '../../base/failures.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
@@ -17,7 +18,6 @@ import { shortId } from '../../base/short-id.js'
 import { firstFew } from '../../base/wording.js'
 import { findPromotionTargets } from '../../client/changes/index.js'
 import type { ChangeSummary, HistoryView } from '../../domain/queries/index.js'
-import { openRevision } from '../../domain/wording/review/index.js'
 import type { Route } from './followed.js'
 import { isAlive, proposalsOf } from './proposals.js'
 import { isSameValue } from './standing.js'
@@ -49,10 +49,10 @@ interface Need {
 
 export const pathsNamedMax = 5
 
-export async function findDependencies(context: Context): Promise<Dependencies> {
-  const { route, change } = context
-  const { value: view } = await route.there.getChange(change.changeId)
-  const { dependsOn = [], asserts = [] } = openRevision(view, { clusterId: route.sourceId }).body
+export async function findDependencies(
+  context: Context,
+  { dependsOn = [], asserts = [] }: ProposeBody,
+): Promise<Dependencies> {
   const asserted = await mapInGroups(
     asserts.filter(({ path, modRevision }) => modRevision > 0 && !isSystemPath(path)),
     async ({ path }): Promise<Need> => ({
@@ -103,7 +103,7 @@ async function findLocal(context: Context, need: Need): Promise<Dependencies> {
   const own = new Set(change.paths)
   const asked = (carried.length > 0 ? carried : paths).filter((path) => !own.has(path))
   const missing = (await mapInGroups(asked, (path) => findMissing(context, path))).flat()
-  if (missing.length === 0) return met
+  if (missing.length === 0) return { dependsOn: await findRollingOut(context, asked) }
   const why = carried.length > 0 ? 'has not come here' : 'is not carried'
   const waits = `It waits until that comes, or people set ${firstFew(missing, pathsNamedMax)} here`
   return {
@@ -114,14 +114,31 @@ async function findLocal(context: Context, need: Need): Promise<Dependencies> {
 }
 
 /** A path that is not carried is looked for where it would be without `except`, or else under its own name. */
-async function findMissing(context: Context, source: Path): Promise<readonly Path[]> {
-  const { route, carry, isSettled } = context
+function placeOf({ carry }: Context, source: Path): Path {
   const prefixes = carry.map(({ from, to }) => ({ from, to }))
-  const path = pathHere(source, prefixes) ?? source
+  return pathHere(source, prefixes) ?? source
+}
+
+async function latestAt(client: Route['here'], path: Path): Promise<HistoryView | undefined> {
+  return (await client.history(path, { limit: 1 })).value[0]
+}
+
+/** Returns the local changes to these paths that have not reached all replicas yet, and may still be rolled back. */
+async function findRollingOut(
+  context: Context,
+  sources: readonly Path[],
+): Promise<readonly Hex16[]> {
+  const writes = await mapInGroups(sources, (source) =>
+    latestAt(context.route.here, placeOf(context, source)),
+  )
+  return writes.flatMap((write) => (write?.rollout === undefined ? [] : [write.changeId]))
+}
+
+async function findMissing(context: Context, source: Path): Promise<readonly Path[]> {
+  const { route, isSettled } = context
+  const path = placeOf(context, source)
   const then = await writeBefore(context, source)
   if (then === undefined || (await isSettled(path, then))) return []
-  const latestAt = async (client: Route['here'], at: Path): Promise<HistoryView | undefined> =>
-    (await client.history(at, { limit: 1 })).value[0]
   return isSameValue(await latestAt(route.here, path), await latestAt(route.there, source))
     ? []
     : [path]

@@ -9,6 +9,7 @@ import { plainWords } from '../../domain/wording/review/index.js'
 import { composeAccepted, requestOfStep, type Author } from './courier.js'
 import { pathsNamedMax } from './dependencies.js'
 import type { Followed, Route } from './followed.js'
+import { isPending } from './memory.js'
 import type { Surveyed } from './survey.js'
 
 export interface Viewer {
@@ -16,6 +17,13 @@ export interface Viewer {
   readonly governance: Governance
   /** With the courier's key, the nodes are asked whether they would take a proposal. */
   readonly courier?: Omit<Author, 'nowMs'> | undefined
+}
+
+const recentMax = 50
+
+/** Leaves out the older changes that need nothing, among which those that wait would be lost. */
+export function withoutOldHistory<One extends Surveyed>(all: readonly One[]): readonly One[] {
+  return all.filter((one, at) => at >= all.length - recentMax || isPending(one))
 }
 
 const notRunning = 'Check that the courier runs'

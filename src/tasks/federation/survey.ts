@@ -6,8 +6,16 @@ import { shortId } from '../../base/short-id.js'
 import { firstFew } from '../../base/wording.js'
 import { CountersignError } from '../../base/errors.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
-import { findDependencies, pathsNamedMax, type IsSettled } from './dependencies.js'
+import { openRevision } from '../../domain/wording/review/index.js'
+import {
+  findDependencies,
+  pathsNamedMax,
+  type Dependencies,
+  type IsSettled,
+} from './dependencies.js'
 import type { Followed, Route } from './followed.js'
+import { findLocalWrites, type LocalWrites } from './local-writes.js'
+import { Memory } from './memory.js'
 import { mayProposeAgain, noProposals, proposalsOf, type Proposals } from './proposals.js'
 import { findStanding, isSameValue, replacedBy, type Standing } from './standing.js'
 import { isWrittenAfter } from './write-order.js'
@@ -34,23 +42,19 @@ export interface Surveyed extends Standing {
 export async function survey(
   route: Route,
   followed: Followed,
-  newest: { readonly limit?: number } = {},
+  memory = new Memory(),
 ): Promise<readonly Surveyed[]> {
   const { cluster } = followed
   const all: Surveyed[] = []
-  const nextWriters = new Map<Path, ChangeSummary>()
-  const listed = await listFollowed(route, followed, newest)
+  const listed = await listFollowed(route, followed, memory)
   const routine = new Map(listed.filter(isRoutine).map((one) => [one.changeId, one]))
   const changes = await mapInGroups(
-    listed.filter((one) => !isRoutine(one) && one.paths.length > 0),
-    async (there) => ({
-      there,
-      here: await proposalsOf(route, there.changeId, 'carry'),
-      back:
-        there.state === 'ACTIVE'
-          ? noProposals
-          : await proposalsOf(route, there.changeId, 'take back'),
-    }),
+    withLaterWriters(listed.filter((one) => !isRoutine(one) && one.paths.length > 0)),
+    async (one) => {
+      const recalled = memory.recall(one.there, one.isOverwritten)
+      const { here, back } = recalled ?? (await findProposals(route, one.there))
+      return { ...one, here, back, recalled }
+    },
   )
   const imported = new Set(changes.flatMap(({ here, back }) => [here.nextId, back.nextId]))
   const isSettled: IsSettled = async (path, write) => {
@@ -59,16 +63,17 @@ export async function survey(
     const isByHand = local !== undefined && local.isEnd !== true && !imported.has(local.changeId)
     return isByHand && isWrittenAfter(route, local, write)
   }
-  for (const { there, here, back } of changes.toReversed()) {
+  for (const { there, here, back, successor, isOverwritten, recalled } of changes) {
+    if (recalled !== undefined) {
+      all.push(recalled)
+      continue
+    }
     const isActive = there.state === 'ACTIVE'
-    const later = there.paths.flatMap((path) => nextWriters.get(path) ?? []).sort(byActivation)
-    if (isActive) for (const path of there.paths) nextWriters.set(path, there)
-
     let standing: Standing = { kept: [] }
     if (isActive && (here.state === undefined || isOpen(here.state))) {
-      if (later.length === there.paths.length) standing = replacedBy(later[0])
+      if (isOverwritten) standing = replacedBy(successor)
       else if (there.kind === 'config')
-        standing = await findStanding(route.there, cluster, there, later[0], routine)
+        standing = await findStanding(route.there, cluster, there, successor, routine)
       else standing = { kept: [], note: 'an emergency, which only people can propose here' }
     }
     const { time, isReplaced, isTroubled, kept } = standing
@@ -91,7 +96,8 @@ export async function survey(
     )
     all.push({ there, here, back, next, ...standing, ...due, lacking: lacking.flat() })
   }
-  const ordered = await holdBack(route, followed, all.reverse(), isSettled)
+  const ordered = await holdBack(route, followed, all, isSettled)
+  for (const [at, one] of ordered.entries()) memory.keep(one, changes[at]?.isOverwritten === true)
   const staying = [
     ...latestOnTheirPaths(listed)
       .filter(isRoutine)
@@ -106,9 +112,39 @@ export async function survey(
   return [...ordered, ...staying].sort((a, b) => byActivation(a.there, b.there))
 }
 
+interface Succeeded {
+  readonly there: ChangeSummary
+  /** The first later change to one of its paths that is still active. */
+  readonly successor: ChangeSummary | undefined
+  /** Such changes have written all its paths. */
+  readonly isOverwritten: boolean
+}
+
+function withLaterWriters(changes: readonly ChangeSummary[]): readonly Succeeded[] {
+  const nextWriters = new Map<Path, ChangeSummary>()
+  const newestFirst = changes.toReversed().map((there) => {
+    const later = there.paths.flatMap((path) => nextWriters.get(path) ?? []).sort(byActivation)
+    if (there.state === 'ACTIVE') for (const path of there.paths) nextWriters.set(path, there)
+    return { there, successor: later[0], isOverwritten: later.length === there.paths.length }
+  })
+  return newestFirst.reverse()
+}
+
+async function findProposals(
+  route: Route,
+  { changeId, state }: ChangeSummary,
+): Promise<Pick<Surveyed, 'here' | 'back'>> {
+  return {
+    here: await proposalsOf(route, changeId, 'carry'),
+    back: state === 'ACTIVE' ? noProposals : await proposalsOf(route, changeId, 'take back'),
+  }
+}
+
 function notCarried(there: ChangeSummary, note: string): Surveyed {
   return { there, here: noProposals, back: noProposals, next: 'none', kept: [], lacking: [], note }
 }
+
+type Examined = Dependencies & { readonly writes?: LocalWrites }
 
 /** Keeps a change from being proposed before what it builds on. `all` is in the order of activation. */
 async function holdBack(
@@ -119,30 +155,34 @@ async function holdBack(
 ): Promise<readonly Surveyed[]> {
   // The nodes take no older change after a later one, so the rest of the older one would never come.
   const unfinished = new Map<Path, Hex16>()
+  async function examine(change: ChangeSummary): Promise<Examined> {
+    const { value: view } = await route.there.getChange(change.changeId)
+    const { body } = openRevision(view, { clusterId: route.sourceId })
+    const dependencies = await findDependencies({ route, carry, change, isSettled }, body)
+    return { ...dependencies, writes: await findLocalWrites(route, { carry }, body) }
+  }
   async function decide(one: Surveyed): Promise<Surveyed> {
     const { dueAt: _dueAt, ...undated } = one
     const held = (note: string): Surveyed => ({ ...undated, next: 'none', note })
     // The whole would overwrite what people have set, with values that are replaced in part.
     if (one.kept.length < one.there.paths.length && one.lacking.length === 0) return held(setByHand)
-    const aboutSecrets = noteOnSecrets(one)
-    if (aboutSecrets !== undefined)
-      return { ...held(aboutSecrets), ...(one.lacking.length > 0 && { stuck: 'SECRET_MISSING' }) }
+    const hasSecrets = one.kept.some(({ content }) => content.kind === 'sealed')
+    if (hasSecrets && one.lacking.length === 0) return held(setByHand)
     const [earlier] = one.there.paths.flatMap((path) => unfinished.get(path) ?? [])
     if (earlier !== undefined)
       return {
         ...held(`it waits for ${shortId(earlier)}, which wrote one of its paths before it`),
         isBehind: true,
       }
-    const { dependsOn, note, needsPeople } = await findDependencies({
-      route,
-      carry,
-      change: one.there,
-      isSettled,
-    }).catch((thrown: unknown) => ({
-      needsPeople: true,
-      dependsOn: [],
-      note: `what it depends on cannot be read: ${CountersignError.from(thrown).message}`,
-    }))
+    const { dependsOn, note, needsPeople, writes } = await examine(one.there).catch(
+      (thrown: unknown): Examined => ({
+        needsPeople: true,
+        dependsOn: [],
+        note: `it or what it depends on cannot be read: ${CountersignError.from(thrown).message}`,
+      }),
+    )
+    if (note === undefined && writes?.ops.length === 0)
+      return { ...undated, next: 'none', ...(await explainEmpty(route, one, writes, dependsOn)) }
     if (note === undefined) return { ...one, dependsOn }
     if (one.lacking.length === 0) return held(setByHand)
     return {
@@ -163,12 +203,21 @@ async function holdBack(
 
 const setByHand = 'people have set its paths here themselves'
 
-/** Returns why a change with secrets gets no proposal. Otherwise its proposal asks for them. */
-function noteOnSecrets({ kept, there, lacking }: Surveyed): string | undefined {
-  const secrets = kept.filter(({ content }) => content.kind === 'sealed')
-  if (secrets.length > 0 && lacking.length === 0) return setByHand
-  if (secrets.length < there.paths.length) return undefined
-  return `it writes only secrets, which are not carried. Seal your own: ${firstFew(lacking, pathsNamedMax)}`
+/** A proposal must write something. So people are asked for such secrets without one, once all that they need is in effect. */
+async function explainEmpty(
+  { here }: Route,
+  { lacking }: Surveyed,
+  { secrets }: LocalWrites,
+  dependsOn: readonly Hex16[],
+): Promise<Pick<Surveyed, 'note' | 'stuck'>> {
+  if (secrets.length === 0) return { note: 'it only deletes what does not exist here' }
+  for (const changeId of dependsOn) {
+    const { state, rollout } = (await here.getChange(changeId)).value
+    if (state !== 'ACTIVE' || (rollout !== undefined && rollout.moves.length < rollout.stages))
+      return { note: `it writes only secrets, which wait for ${shortId(changeId)} here` }
+  }
+  const own = `Seal your own: ${firstFew(lacking, pathsNamedMax)}`
+  return { note: `it writes only secrets, which are not carried. ${own}`, stuck: 'SECRET_MISSING' }
 }
 
 const isRoutine = ({ standing, end }: ChangeSummary): boolean => (standing ?? end) !== undefined
@@ -187,14 +236,13 @@ const byActivation = (a: ChangeSummary, b: ChangeSummary): number =>
 
 /** Each change lists only its carried paths. A rollback shows in the state of its target. */
 async function listFollowed(
-  { there }: Route,
+  route: Route,
   { cluster, versions }: Followed,
-  newest: object,
+  memory: Memory,
 ): Promise<readonly ChangeSummary[]> {
   const found = new Map<Hex16, ChangeSummary>()
   for (const { from } of cluster.carry) {
-    const query = { states: ['ACTIVE', 'ROLLED_BACK'], prefix: from, ...newest } as const
-    for (const change of (await there.listChanges(query)).value) {
+    for (const change of await memory.list(route, from)) {
       const paths = change.paths.filter((path) => pathHere(path, cluster.carry) !== null)
       const isNew = (change.activatedIndex ?? 0) > followedSince(cluster, versions, paths)
       const isUnder = change.paths.some((path) => path.startsWith(from))

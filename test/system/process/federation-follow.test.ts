@@ -3,6 +3,7 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
+import { localHost, reservePort } from '../../../cluster/testing/harness/ports.js'
 import { ProcessCluster, type Outcome } from '../../../cluster/testing/harness/process-cluster.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { shortId } from '../../../src/base/short-id.js'
@@ -87,6 +88,25 @@ await t.test(
   },
 )
 
+await t.test('COUNTERSIGN_VIA leads to the own cluster, and not to the followed one', async (t) => {
+  const words = [
+    'federation',
+    'follow',
+    'eu',
+    '--out',
+    courier,
+    '--as=alice',
+    '--dir',
+    us.directory,
+  ]
+  // The option takes the own cluster off that way, on which nothing listens.
+  const environment = { COUNTERSIGN_VIA: `${localHost}:${await reservePort()}` }
+  t.match(await runProgram([...words, '--via=none'], { environment }), {
+    code: 0,
+    stdout: /follows eu already/,
+  })
+})
+
 await t.test(
   'a move waits for the local secret, and what depends on it waits for the move',
   async (t) => {
@@ -131,6 +151,36 @@ await t.test(
       value.map((entry) => path.basename(entry.path)),
       ['MAIL_HOST', 'MAIL_PASSWORD', 'MAIL_PORT'],
     )
+  },
+)
+
+await t.test(
+  'a change that writes only a secret here asks for it in `status`, and what depends on it waits',
+  async (t) => {
+    const seal = [`--seal=/prod/shop/API_TOKEN=${path.join(courier, 'password')}`, '--for=shop']
+    await approved(eu, 'propose', '--title=Old', '--set=/prod/shop/API_USER=old')
+    const token = await approved(
+      eu,
+      'propose',
+      '--title=Token',
+      '--delete=/prod/shop/API_USER',
+      ...seal,
+    )
+    await approved(eu, 'propose', '--title=Use', '--set=/prod/shop/API=2', `--depends-on=${token}`)
+    const asks = async (): Promise<boolean> =>
+      (await outputOf('status', '--as=bob', '--dir', us.directory)).includes(
+        'change from eu waits for you to seal a secret.',
+      )
+    await once()
+    t.same(await openHere(), [])
+    t.match(await status(), /Seal your own: \/prod\/shop\/API_TOKEN\n.*it depends on/)
+    await us.until('the request for the secret', asks, (isAsked) => isAsked)
+
+    await approved(us, 'propose', '--title=Our token', ...seal)
+    await once()
+    await approve(us, ...(await openHere()))
+    t.match(await us.client.get('/prod/shop/API'), { value: { content: { value: 2 } } })
+    await us.until('the end of that request', asks, (isAsked) => !isAsked)
   },
 )
 

@@ -26,6 +26,10 @@ const warnings = {
   'log-lines-lost': ['The log output of % loses lines.', 'log-lines-are-lost'],
   'courier-silent': ['The courier from % is silent.', 'a-courier-is-silent-or-stuck'],
   'courier-stuck': ['The courier from % is stuck.', 'a-courier-is-silent-or-stuck'],
+  'secret-missing': [
+    'A change from % waits for you to seal a secret.',
+    'a-change-waits-for-your-secret',
+  ],
   'rollout-held': ['The rollout of change % does not move on.', 'a-rollout-is-held'],
   'emergency-overdue': ['The emergency change % was not ratified in time.', 'emergency-change'],
 } as const

@@ -13,6 +13,8 @@ interface CouriersOptions {
 export interface CourierFacts {
   readonly source: string
   readonly state: 'running' | 'silent' | 'stuck'
+  /** A change that writes only secrets waits until people seal their own. No proposal can ask them for that. */
+  readonly lacksSecret: boolean
 }
 
 const followedMax = 100
@@ -56,8 +58,10 @@ export class Couriers {
       const reports = [...(this.#heard.get(source)?.values() ?? [])].filter(
         ({ at }) => Math.abs(wallMs() - at) < heardWithinMs,
       )
-      if (reports.length === 0) return { source, state: 'silent' }
-      return { source, state: reports.some(({ failure }) => failure !== '') ? 'stuck' : 'running' }
+      const lacksSecret = reports.some(({ failure }) => failure === 'SECRET_MISSING')
+      if (reports.length === 0) return { source, state: 'silent', lacksSecret }
+      const isStuck = reports.some(({ failure }) => failure !== '')
+      return { source, state: isStuck ? 'stuck' : 'running', lacksSecret }
     })
   }
 }

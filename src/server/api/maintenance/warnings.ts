@@ -87,7 +87,8 @@ function* conditionsIn({
 function* conditionsOfCouriers({ status, couriers = [] }: WarningFacts): Generator<Condition> {
   // A node that is not ready takes no reports.
   if (!status.ready) return
-  for (const { source, state } of couriers) {
+  for (const { source, state, lacksSecret } of couriers) {
+    if (lacksSecret) yield ['secret-missing', source, 0]
     if (state === 'silent') yield ['courier-silent', source, 5 * minute]
     if (state === 'stuck') yield ['courier-stuck', source, 15 * minute]
   }

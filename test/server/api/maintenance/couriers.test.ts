@@ -68,6 +68,19 @@ await t.test('it is stuck after 15 minutes of failures, whatever others report',
 })
 
 await t.test(
+  'people are asked for a missing secret at once, and until they have sealed it',
+  (t) => {
+    const { report, after } = setup()
+    const lacking = (): void => report('SECRET_MISSING')
+    t.same(
+      [after(1, lacking), after(15, lacking), after(1, report)],
+      [['secret-missing'], ['secret-missing', 'courier-stuck'], []],
+    )
+    t.end()
+  },
+)
+
+await t.test(
   'only a member reports, about a followed cluster, by signing that very report',
   (t) => {
     const { report } = setup()
