@@ -44,7 +44,7 @@ import {
 import { decodePersonKey, type AsyncSigner } from '../../core/signing/index.js'
 import { readSigners, type Followed, type Route } from './followed.js'
 import { findLocalWrites } from './local-writes.js'
-import type { Surveyed } from './survey.js'
+import type { Surveyed } from './surveyed.js'
 
 export interface Author {
   readonly person: string

@@ -9,8 +9,7 @@ import { plainWords } from '../../domain/wording/review/index.js'
 import { composeAccepted, requestOfStep, type Author } from './courier.js'
 import { pathsNamedMax } from './dependencies.js'
 import type { Followed, Route } from './followed.js'
-import { isPending } from './memory.js'
-import type { Surveyed } from './survey.js'
+import { isPending, type Surveyed } from './surveyed.js'
 
 export interface Viewer {
   readonly nowMs: number

@@ -4,4 +4,5 @@ export { explainChange, explainRest, withoutOldHistory, type Viewer } from './ex
 export { courierOps, describeCluster, followingOps, type FollowTerms } from './follow.js'
 export { findOutdated, readFollowed, type Followed, type Route } from './followed.js'
 export { Memory } from './memory.js'
-export { survey, type Surveyed } from './survey.js'
+export { survey } from './survey.js'
+export type { Surveyed } from './surveyed.js'

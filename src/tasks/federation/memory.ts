@@ -2,10 +2,10 @@
  * What a running courier keeps between two looks, so that their calls do not grow with the history of the followed
  * cluster. It only saves calls: a courier that has lost it takes the same steps.
  */
-import { epochPath, isOpen, type Hex16, type Path } from '../../core/approval/index.js'
+import { epochPath, type Hex16, type Path } from '../../core/approval/index.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
 import type { Followed, Route } from './followed.js'
-import type { Surveyed } from './survey.js'
+import { isPending, type Surveyed } from './surveyed.js'
 
 /** Under each prefix, this many changes are listed at every look. Older ones are listed again only after `relist`. */
 export const newestMax = 200
@@ -71,12 +71,6 @@ export class Memory {
     const isNew = [...this.#newest.values()].some((ids) => ids.has(surveyed.there.changeId))
     if (isFinished(kept) || !isNew) this.#kept.set(surveyed.there.changeId, kept)
   }
-}
-
-/** Reports whether the courier or people still have something to do about a change. */
-export function isPending({ here, back, next, lacking }: Surveyed): boolean {
-  const isDeciding = [here.state, back.state].some((one) => one !== undefined && isOpen(one))
-  return next !== 'none' || lacking.length > 0 || isDeciding
 }
 
 /** Only a rollback there can give the courier more to do about such a change. */

@@ -16,27 +16,10 @@ import {
 import type { Followed, Route } from './followed.js'
 import { findLocalWrites, type LocalWrites } from './local-writes.js'
 import { Memory } from './memory.js'
-import { mayProposeAgain, noProposals, proposalsOf, type Proposals } from './proposals.js'
+import { mayProposeAgain, noProposals, proposalsOf } from './proposals.js'
 import { findStanding, isSameValue, replacedBy, type Standing } from './standing.js'
+import type { NextStep, Surveyed } from './surveyed.js'
 import { isWrittenAfter } from './write-order.js'
-
-export interface Surveyed extends Standing {
-  readonly there: ChangeSummary
-  readonly here: Proposals
-  /** The local proposals to roll the change back. */
-  readonly back: Proposals
-  readonly next: NextStep
-  /** The earliest time for the `propose` step. */
-  readonly dueAt?: number
-  /** The local paths that wait for its values. People settle a path by writing it themselves. */
-  readonly lacking: readonly Path[]
-  /** The local changes on which its proposal must depend. */
-  readonly dependsOn?: readonly Hex16[]
-  /** It waits for another change, so a step for that one may free it. */
-  readonly isBehind?: true
-  /** It gets no proposal until people here have set a path. */
-  readonly stuck?: 'DEP_NOT_READY' | 'SECRET_MISSING'
-}
 
 /** Lists the followed cluster's changes in the order of their activation, each with its next step. */
 export async function survey(
@@ -252,9 +235,6 @@ async function listFollowed(
   }
   return [...found.values()].sort(byActivation)
 }
-
-/** The local action that follows from a change's state in the other cluster. */
-export type NextStep = 'propose' | 'withdraw' | 'take-back' | 'none'
 
 export interface ChangeStates {
   /** The change's state in the followed cluster. `HELD`: it is active there, and must not take effect here now. */

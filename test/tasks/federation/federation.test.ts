@@ -5,7 +5,8 @@ import { durationText } from '../../../src/core/approval/index.js'
 import type { RequestFinding, ServiceRequests } from '../../../src/domain/rollouts/index.js'
 import { reportOf } from '../../../src/tasks/federation/courier.js'
 import { findTrouble } from '../../../src/tasks/federation/standing.js'
-import { nextStep, type NextStep, type ChangeStates } from '../../../src/tasks/federation/survey.js'
+import { nextStep, type ChangeStates } from '../../../src/tasks/federation/survey.js'
+import type { NextStep } from '../../../src/tasks/federation/surveyed.js'
 
 await t.test('what follows here from where a change stands there', (t) => {
   const rows: readonly (readonly [there: ChangeState, here: string, back: string, NextStep])[] = [
