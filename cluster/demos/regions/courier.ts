@@ -23,7 +23,9 @@ export class Courier {
   }
 
   async setUp(): Promise<void> {
-    const [terminal, source, region] = [this.#terminal, this.#source, this.#region]
+    const terminal = this.#terminal
+    const source = this.#source
+    const region = this.#region
     const invite = ['invite', this.#folder, '--kind', 'service']
     const inviting = terminal.start(...invite, ...source.as('alice'))
     const follow = ['federation', 'follow', await inviting.printed(printedInvitation)]

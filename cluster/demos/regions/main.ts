@@ -46,7 +46,8 @@ async function runDemo(): Promise<void> {
   const eu = await openRegion('eu', '1m')
   const us = await openRegion('us', '10s')
   const ap = await openRegion('ap', '10s')
-  const [toUs, toAp] = [new Courier(terminal, eu, us), new Courier(terminal, us, ap)]
+  const toUs = new Courier(terminal, eu, us)
+  const toAp = new Courier(terminal, us, ap)
   opened.push(toUs, toAp)
   const demo = { narrator, terminal, eu, us, ap, toUs, toAp }
   await scenes.follow(demo)

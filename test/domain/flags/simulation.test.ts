@@ -226,3 +226,9 @@ await t.test('a proposer can hardly tell whether one person is a user', (t) => {
   }
   t.end()
 })
+
+await t.test('a rule that only keeps a place is not taken for a mistake', (t) => {
+  const keeper = { match: { nobody: [] }, percent: 0, variant: 'on' }
+  t.equal(replicaWith(usersOf(400))(flagOf([keeper])).rules, undefined)
+  t.end()
+})

@@ -5,6 +5,7 @@ import { testOf, type Condition } from '../conditions.js'
 import { evaluatorOf, type Evaluated } from '../evaluate.js'
 import { hasVariants, readTargeted, type Rule } from '../flag.js'
 import { flagKeyOf } from '../places.js'
+import { isPlaceKeeper } from '../ruled.js'
 import { User, type Context } from '../user.js'
 
 export interface FlagEdit {
@@ -60,7 +61,7 @@ export function rulesOf(flag: Json | undefined): readonly Rule[] | undefined {
 export function editedRulesOf({ before, after }: FlagEdit): readonly EditedRule[] {
   const earlier = new Set(rulesOf(before)?.map((rule) => JSON.stringify(rule)))
   return (rulesOf(after) ?? []).flatMap((rule, at) =>
-    rule.match.length === 0 || earlier.has(JSON.stringify(rule))
+    rule.match.length === 0 || isPlaceKeeper(rule) || earlier.has(JSON.stringify(rule))
       ? []
       : { position: at + 1, match: rule.match },
   )
@@ -70,10 +71,8 @@ export function editedRulesOf({ before, after }: FlagEdit): readonly EditedRule[
 export function countOfChanged({ path, before, after }: FlagEdit): Count {
   const key = flagKeyOf(path)
   const usual = hasVariants(after) ? { ...after, rules: [] } : after
-  const [was, is] = [
-    evaluatorOf(key, before === undefined ? usual : before),
-    evaluatorOf(key, after),
-  ]
+  const was = evaluatorOf(key, before === undefined ? usual : before)
+  const is = evaluatorOf(key, after)
   const texts = new Map<Json, string>()
   const textOf = (found: Evaluated): string => {
     if (found.kind === 'error') return found.code
@@ -99,10 +98,13 @@ export function tallyOfRule({ position, match }: EditedRule, attributesMax: numb
     attributes: [...names].slice(0, attributesMax).map((name) => ({
       name,
       isNegated: match.some(({ attribute, not }) => not && attribute === name),
-      having: new Count((user) => user.some(name, (item) => item !== undefined && item !== null)),
+      having: new Count((user) => user.read(name, present).length > 0),
     })),
   }
 }
+
+const present = (item: unknown): true | undefined =>
+  item === undefined || item === null ? undefined : true
 
 function testOfAll(conditions: readonly Condition[]): (user: User) => boolean {
   const tests = conditions.map(testOf)

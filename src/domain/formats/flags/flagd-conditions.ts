@@ -62,7 +62,8 @@ function testOf(operator: string, operands: readonly unknown[]): Audience | unde
   if (operands.length === 3) {
     if (operator === 'sem_ver') return versionTest(a, b, c)
     if (operator !== '<' && operator !== '<=') return undefined
-    const [lower, upper] = [numberTest(operator, a, b), numberTest(operator, b, c)]
+    const lower = numberTest(operator, a, b)
+    const upper = numberTest(operator, b, c)
     return lower && upper && allOf([lower, upper])
   }
   if (operands.length !== 2) return undefined
@@ -103,7 +104,8 @@ function valueIn(logic: unknown): Json | undefined {
 }
 
 function equalityTest(a: unknown, b: unknown, isStrict: boolean): Audience | undefined {
-  const [attribute, value] = [attributeIn(a) ?? attributeIn(b), valueIn(a) ?? valueIn(b)]
+  const attribute = attributeIn(a) ?? attributeIn(b)
+  const value = valueIn(a) ?? valueIn(b)
   if (attribute === undefined || value === undefined) return undefined
   if (!isStrict && (value === 0 || value === false)) {
     throw new Inexpressible(
@@ -124,7 +126,8 @@ function memberTest(item: unknown, within: unknown): Audience | undefined {
       `looks for ${quoted(item)} in ${quoted(whole)}. That is "contains" for a text and "is" for a list, and the file does not say which it is`,
     )
   }
-  const [attribute, values] = [attributeIn(item), listOf(within).map(valueIn)]
+  const attribute = attributeIn(item)
+  const values = listOf(within).map(valueIn)
   const isList = Array.isArray(within) && values.every((value) => value !== undefined)
   return attribute !== undefined && isList ? oneOf(attribute, values) : undefined
 }

@@ -67,7 +67,8 @@ const statesInFeature: StatesOf = (feature) =>
 
 function statesInExport(document: Members): StatesOf {
   const byFeature = (list: string) => groupedBy(rowsOf(document[list]), (one) => one['featureName'])
-  const [states, strategies] = [byFeature('featureEnvironments'), byFeature('featureStrategies')]
+  const states = byFeature('featureEnvironments')
+  const strategies = byFeature('featureStrategies')
   const links = groupedBy(
     rowsOf(document['featureStrategySegments']),
     (one) => one['featureStrategyId'],

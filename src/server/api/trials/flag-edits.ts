@@ -70,11 +70,13 @@ function* valuesAt(scene: FlagScene, top: Path): Steps<KnownValues | undefined> 
 function editOf(path: Path, all: KnownValues, allAfter: KnownValues): FlagEdit | undefined {
   const own = (values: KnownValues): KnownValues =>
     new Map([...values].filter(([one]) => isAtOrBelow(one, path)))
-  const [was, is] = [own(all), own(allAfter)]
+  const was = own(all)
+  const is = own(allAfter)
   if ([...was.values(), ...is.values()].includes(undefined)) return undefined
   const flagIn = (values: KnownValues): Json =>
     values.has(path) ? (values.get(path) ?? null) : joinFolder(path, values)
-  const [before, after] = [was.size === 0 ? undefined : flagIn(was), flagIn(is)]
+  const before = was.size === 0 ? undefined : flagIn(was)
+  const after = flagIn(is)
   const rules = rulesOf(after)
   const hasRules = rules !== undefined && rules.length + (rulesOf(before)?.length ?? 0) > 0
   return hasRules ? { path, before, after } : undefined
