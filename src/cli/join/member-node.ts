@@ -107,7 +107,7 @@ async function enrol(
   }
   output.note(
     `Joining as ${id}. The fingerprint of the cluster is ${shortCode(clusterId)}.`,
-    `A second change adds its analyser, ${shortCode(request.keys.analyser.keyId)}, and its detector, ${shortCode(request.keys.detector.keyId)}.`,
+    `Another change adds its analyser, ${shortCode(request.keys.analyser.keyId)}, and its detector, ${shortCode(request.keys.detector.keyId)}.`,
   )
   const trust = { genesis: Buffer.from(files.genesis), restores: invitation.restores }
   const plain = await environment.connect(how)

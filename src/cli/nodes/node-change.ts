@@ -194,7 +194,9 @@ export async function proposeNewNode(
   if (instead !== undefined && present === undefined) session.output.note(stopLine(instead))
   if (invited !== undefined) {
     await leaveCertificate(session, id)
-    const changeId = await proposeServices(session, { ...invited, id, reason, isAside: false })
+    const [nodeChangeId] = changeIds
+    const services = { ...invited, id, reason, nodeChangeId, isAside: false }
+    const changeId = await proposeServices(session, services)
     if (changeId !== undefined) changeIds.push(changeId)
   }
   askForApprovals(session, changeIds)
@@ -220,8 +222,13 @@ function servicesIn(
 ): Companion {
   return {
     field: 'services',
-    propose: async () =>
-      proposeServices(session, { ...(await readServiceRequests(folder)), ...about, isAside: true }),
+    propose: async (nodeChangeId) =>
+      proposeServices(session, {
+        ...(await readServiceRequests(folder)),
+        ...about,
+        nodeChangeId,
+        isAside: true,
+      }),
     subject: `The registration of the keys of ${about.id}`,
     otherwise: serviceSteps(about.id, person, folder).join('\n'),
   }

@@ -15,6 +15,8 @@ import { proposeAside } from './companions.js'
 export interface NodeServices extends ServiceRequests {
   readonly id: string
   readonly reason: string | undefined
+  /** The change that adds the node, unless it is a member already. Its keys must not count without it. */
+  readonly nodeChangeId: string | undefined
   /** The change is not a result of the command, and so not on stdout. */
   readonly isAside: boolean
 }
@@ -22,7 +24,7 @@ export interface NodeServices extends ServiceRequests {
 /** Returns the id of the change, or undefined if they are registered already. */
 export async function proposeServices(
   session: Session,
-  { id, analyser, detector, reason, isAside }: NodeServices,
+  { id, analyser, detector, reason, nodeChangeId, isAside }: NodeServices,
 ): Promise<string | undefined> {
   const client = await session.client()
   const { genesis } = await session.cluster()
@@ -33,7 +35,7 @@ export async function proposeServices(
   if ([analyser, detector].some(({ person }) => governed.person(person))) return undefined
   session.output.note(
     '',
-    `A second change registers the keys with which ${id} signs risk reports and reports harm.`,
+    `Another change registers the keys with which ${id} signs risk reports and reports harm.`,
   )
   const plan: Parameters<typeof proposeOps>[1] = async () => {
     const group = (await readGovernance(client, genesis)).governed.group(detectorsGroup)
@@ -44,7 +46,8 @@ export async function proposeServices(
       ...[analyser, detector].map((key) => putKey(keyDocument(key))),
       ...(group === undefined ? [] : [withMember(group, detector.person)]),
     ]
-    return { ops, title: `Add the analyser and the detector of ${id}`, reason }
+    const dependsOn = nodeChangeId === undefined ? [] : [nodeChangeId]
+    return { ops, title: `Add the analyser and the detector of ${id}`, reason, dependsOn }
   }
   return isAside ? proposeAside(session, plan) : (await proposeOps(session, plan))[0]?.changeId
 }

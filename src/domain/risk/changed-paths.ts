@@ -32,7 +32,8 @@ export function checkExtent({
     })
   }
   for (const { path, before, after } of edits) {
-    if (before === undefined || after !== undefined) continue
+    // No service reads the document of a node.
+    if (before === undefined || after !== undefined || path.startsWith('/sys/nodes/')) continue
     findings.push({
       ruleId: 'extent.removes',
       severity: 'low',

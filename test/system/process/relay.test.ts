@@ -157,7 +157,7 @@ await t.test('a new pod joins the private cluster once that is approved', async 
   const pod = inPod('cs-1', newHost)('join', 'node-4', invited)
   await pod.says(/fingerprint of node-4/)
   const id = await type('alice', 'node add node-4 --learner --yes --timeout 60s').says(
-    /^change (\w+)[^]*A second change/m,
+    /^change (\w+)[^]*Another change/m,
   )
   for (const who of ['bob', 'carol'])
     t.match(await type(who, `approve ${id} --yes --timeout 60s`).ended, { code: 0 })

@@ -1,5 +1,5 @@
 // @slow
-/** A dead node is replaced, and a standby added, each with one command on each side and one round of approvals. */
+/** In a private cluster with stages, a dead node is replaced, and a standby added, each with one command on each side and one round of approvals. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile, stat, writeFile } from 'node:fs/promises'
@@ -8,12 +8,15 @@ import t from 'tap'
 import { loopbackHosts } from '../../../cluster/testing/harness/loopback.js'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { programPath, withoutOwnClusters } from '../../../cluster/testing/harness/program.js'
+import { startServer } from '../../../cluster/testing/harness/server-process.js'
 import { run, type Ran, type TerminalOptions } from '../../cli/terminal.js'
 import { receiver, secret } from '../../server/node/notifications/receiver.js'
 
 const home = t.testdir()
 const hook = await receiver((_, response) => response.writeHead(204).end())
 const stage = await ProcessCluster.open({
+  initOptions: () => Promise.resolve(['--example', '--private', '--stages']),
+  readAs: 'alice',
   environment: { COUNTERSIGN_SCRUB_EVERY_HOURS: '48' },
   async prepare(directory) {
     for (const id of ['node-1', 'node-2', 'node-3']) {
@@ -74,8 +77,18 @@ const statusWith = (pattern: RegExp): Promise<Ran> =>
 
 await t.test('the new node has the keys and the notifications of the old one', async (t) => {
   const old = stage.cluster.node('node-3')
+  const edge = await startServer<{ readonly url: string }>([
+    'edge',
+    `--dir=${stage.directory}`,
+    '--as=alice',
+    '--http=127.0.0.1:0',
+  ])
+  t.teardown(() => edge.kill('SIGKILL'))
   await old.kill()
-  t.equal((await carryOut('node replace node-3 --with node-4')).length, 3)
+  const [replacement, ...companions] = await carryOut('node replace node-3 --with node-4')
+  t.equal(companions.length, 2)
+  for (const id of companions)
+    t.match((await as('bob', `show ${id}`)).stdout, new RegExp(`depends on +${replacement}`))
   const { stdout } = await statusWith(
     /3 of 3 nodes[^]*\nCan lose 1 more node .*, and 1 and still roll/,
   )
@@ -97,6 +110,12 @@ await t.test('the new node has the keys and the notifications of the old one', a
     ({ exit }) => exit === 0,
   )
   await stage.carry('After the replacement', { '/prod/after': 1 })
+  const headers = { authorization: `Bearer ${(await as('bob', 'token')).stdout.trim()}` }
+  await stage.until(
+    'the edge to follow the new leader',
+    async () => (await fetch(`${edge.url}/config/prod/after`, { headers })).text(),
+    (text) => text.trim() === '1',
+  )
   const told = await stage.until(
     'the notification',
     () => Promise.resolve(hook.received.find(({ body }) => body.text.includes('After the'))),

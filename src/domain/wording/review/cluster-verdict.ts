@@ -159,7 +159,8 @@ function findOutage(
 
 function noContact(away: readonly string[], up: number, voters: number): Reason {
   const risk = up < voters && up <= majorityOf(voters) ? '; one more failure stops all changes' : ''
-  const detail = 'Start what is down, or check the network.'
+  const detail =
+    'Start what is down, or check the network. Replace a node that is lost for good: docs/operating/install.md#add-replace-or-remove-a-node'
   return reason('no-contact', `No contact with ${away.join(', ')}${risk}.`, detail)
 }
 
