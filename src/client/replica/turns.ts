@@ -70,7 +70,7 @@ export class Turns {
   }
 
   /** Tells the nodes before the program gets the values, because those may end this process. */
-  async begin({ target, isTurn = false, alone }: Apply, isHealthy: boolean): Promise<void> {
+  async begin({ target, isTurn = false, alone }: Apply, awaitsReport: boolean): Promise<void> {
     this.stopAsking()
     const { answer } = this.#state
     const hasQueued =
@@ -79,7 +79,7 @@ export class Turns {
     if (this.#options.ask === undefined || !(isTurn || hasQueued)) return
     const revision = alone ?? target.values.revision
     const sent = this.#say({ state: 'taking', revision, alone: alone === undefined ? [] : [alone] })
-    if (isHealthy) await sent
+    if (awaitsReport) await sent
   }
 
   /** The answer is used up, or there is nothing to take any more. With `isStopped`, the unit stays behind its stop. */

@@ -1,4 +1,5 @@
 /** The loop of a unit: whenever something has changed, it asks for a decision, carries that out, and stores its record. */
+import { epochStartIndex } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { minOf } from '../../base/lists.js'
 import type { Range } from '../../base/prefixes.js'
@@ -267,7 +268,10 @@ export class Unit {
         await this.#attempts?.carryOut()
         return
       }
-      await this.#turns.begin(action, situation.health === 'healthy')
+      // Restored nodes must first hear that it failed already, or they would blame the restore.
+      const isRestore =
+        (this.#record.running?.upTo ?? Infinity) < epochStartIndex(action.target.values.revision)
+      await this.#turns.begin(action, situation.health === 'healthy' || isRestore)
       if (this.#isStopped() || inquiry.snapshot !== this.#snapshot) continue
       if ((await this.#apply(program, inquiry, situation, decision, action)) === 'later') return
     }

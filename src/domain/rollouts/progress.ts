@@ -13,6 +13,7 @@ import {
   failedWithOf,
   loopOf,
   triedRevisionsOf,
+  troubleOf,
 } from './accidents.js'
 import { isHeldBack } from './held-back.js'
 import { unitForgottenAfterMs } from './limits.js'
@@ -70,7 +71,9 @@ export function* progressOf(
     failed.length === 1 &&
     failed.every(({ unit }) => isLost(unit) && nowMs - unit.heardAt > comesBackMs)
   const harmed =
-    isHostLost || (failed.every(({ unit }) => hasRunWell(unit)) && isIsolatedLoss(reached, failed))
+    isHostLost ||
+    (reach.change.isRestore === true && mayHaveFailedBefore(failed, reached)) ||
+    (failed.every(({ unit }) => hasRunWell(unit)) && isIsolatedLoss(reached, failed))
       ? []
       : failed
   // To wait until a crashed unit has outlived its last run would give the others time to crash too.
@@ -118,6 +121,19 @@ export function* progressOf(
       (rolledBackAt !== undefined && !isEnd && isUnconfirmed(reached, healthy, rolledBackAt)),
     budget: Math.max(1, Math.floor(budget)),
   }
+}
+
+/**
+ * Restored nodes have not seen the past. A unit that has failed ever since they heard of it may have done so before,
+ * so one healthy unit tries the restore. That must not be the last one, and a second failure stops it in any case.
+ */
+function mayHaveFailedBefore(failed: readonly Standing[], reached: readonly Standing[]): boolean {
+  const [only, ...more] = failed
+  if (only === undefined || more.length > 0 || !isFailing(only.unit)) return false
+  const { length: serving } = reached.filter(
+    ({ unit }) => unit.presence === 'reporting' && !isFailing(unit),
+  )
+  return troubleOf(only.unit)?.hasTakenChange === false && serving > 1
 }
 
 function isHarmed(unit: KnownUnit, due: Revision): boolean {

@@ -207,6 +207,13 @@ await t.test(
     t.equal(await after(`${'well '.repeat(20)}harmed waits`), 'stopped')
     t.equal(await after('waits', { waitedMs: 0 }), 'wait', 'the others may not be known yet')
     t.equal(await after('waits'), 'free')
+    const failing = trouble('failing', restoredAt, 0)
+    fields['never'] = { ...failing, trouble: { ...failing.trouble, hasTakenChange: false } }
+    t.equal(await after('never waits waits'), 'go wait', 'it may have failed before the restore')
+    t.equal(await after('never well waits'), 'go')
+    t.equal(await after('never waits'), 'stopped', 'the last healthy one risks nothing')
+    t.equal(await after('never harmed waits waits'), 'stopped stopped')
+    t.equal(await after('never never waits waits'), 'stopped stopped')
     fields['harmed'] = { ...fields['harmed'], revision: restoredAt + 30 }
     t.equal(
       await after('harmed waits', {}, [changeAt(restoredAt + 30)]),
