@@ -22,6 +22,13 @@ async function until<T>(ask: () => Promise<T>, holds: (answer: T) => boolean): P
   }
 }
 
+/** The commands run in the node's process. On a busy machine they block it for a second, which it counts as a pause. */
+const checkStatus = (...options: readonly string[]) =>
+  until(
+    () => tried('status', '--check', ...options),
+    ({ stdout }) => !stdout.includes('"kind":"unhealthy"'),
+  )
+
 /** Invites somebody, who joins in a folder of their own. */
 async function admit(id: string, ...options: readonly string[]): Promise<void> {
   const invited = await countersign('invite', id, ...options, '--no-wait', '--as=alice')
@@ -111,7 +118,6 @@ await t.test(
       ['get', '/prod/bank/limit'],
       ['changes'],
       ['whoami'],
-      ['status', '--check'],
       ['audit', 'replay'],
     ]) {
       const { exit, stdout } = await tried(...words, '--dir=erin')
@@ -121,7 +127,8 @@ await t.test(
       (await tried('get', '/prod/bank/limit')).stdout,
       /TOKEN_NEEDED.*This cluster is private/,
     )
-    t.equal((await tried('status', '--check')).exit, 0, 'a monitor needs no key')
+    t.match(await checkStatus('--dir=erin'), { exit: 0 })
+    t.match(await checkStatus(), { exit: 0 }, 'a monitor needs no key')
   },
 )
 

@@ -1,7 +1,10 @@
 /** Which readers the verdict names, on a clock that the test moves. */
 import t from 'tap'
 import { atOnce, mapInSteps } from '../../../../src/base/steps.js'
-import { describeReaders } from '../../../../src/domain/wording/review/reader-verdict.js'
+import {
+  describeReaders,
+  selectFindings,
+} from '../../../../src/domain/wording/review/reader-verdict.js'
 import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
 import { noUnits, Sightings } from '../../../../src/server/api/reports/index.js'
 import {
@@ -207,4 +210,13 @@ await t.test('a reader that a node or an edge of 0.6 takes for old is not named'
   survey.heard('node-2', [older, lockedOut], [older, guest, { kind: 'guest', isEdge: true }])
   survey.sightings.passedOn({ person: 'west' }, [older])
   t.same([after(1), survey.guests], [[lockedOut], [guest]])
+})
+
+await t.test('no number of other readers hides an edge that needs the old CA', async (t) => {
+  const { survey, after } = setup()
+  const edge = { kind: 'old-ca', person: 'west', isEdge: true, isFault: false }
+  const others = Array.from({ length: 60 }, (_, at) => ({ kind: 'stuck', host: `127.0.0.${at}` }))
+  survey.heard('node-2', selectFindings([...others, edge]), [])
+  survey.heard('node-3', selectFindings(others), [])
+  t.match(after(1), { length: 6, 0: edge })
 })
