@@ -19,9 +19,9 @@ import {
   type NodeAt,
 } from '../../tasks/provisioning/index.js'
 import {
-  findLostValues,
+  compareWithReaders,
+  comparisonLines,
   livingNodes,
-  lostValueLines,
   oldClusterAnswers,
   noteSource,
   restoreFileOf,
@@ -36,9 +36,11 @@ import {
 import { restoreMachine } from '../../domain/queries/index.js'
 import { readClusterDirectory } from '../../client/api/index.js'
 import type { OpenSession } from '../command-module.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'
 import { exists } from '../../base/durable-files.js'
-import { readCaches } from '../../daemons/file-agent/index.js'
+import { collectHeldValues } from './held-values.js'
 import { addSourceOptions, loadSource } from './source-options.js'
 import { momentText } from '../../domain/formats/index.js'
 import { aheadText, clocksDifferMs } from '../nodes/read-clocks.js'
@@ -66,7 +68,7 @@ export function define(command: Command, open: OpenSession): void {
     .option(...notSecretTextOption)
     .option(
       '--cache <path>',
-      "name the lost values in this copy of a replica's cache folder or memory file; repeatable",
+      "name what is lost of this copy of an edge's data folder, or of a replica's cache or memory file; repeatable",
       gather,
     )
     .option(
@@ -100,13 +102,12 @@ export function define(command: Command, open: OpenSession): void {
           'Use --drill or --old-cluster-is-gone for that.',
         )
       const places = await planNodes(node, session.resolve)
-      const replicas =
-        options.cache && (await Promise.all(options.cache.map(session.resolve).map(readCaches)))
       // The cluster folder may be lost too. Recreate it from the backup.
       if (backup !== undefined && !(await exists(path.join(directory, 'cluster.json')))) {
         await writeClusterFiles(directory, await readClusterDirectory(session.resolve(backup)))
       }
       const cluster = await session.cluster()
+      const readers = await collectHeldValues(session, options.cache ?? [])
       const ended = await loadSource(session, options)
       const used = new Set([...ended.records].map(([key]) => key))
       const reused = places.find(({ id }) => used.has(`node/${id}`))
@@ -169,19 +170,22 @@ export function define(command: Command, open: OpenSession): void {
           `the old cluster's time was ${aheadText(continued.logTime, at)} ahead of this machine's clock. The new cluster starts at ${momentText(at)}. Check that this time is correct.`,
         )
       }
-      const { reads } = restoreMachine(ended.genesis, ended.clusterId, ended.records)
+      const machine = restoreMachine(ended.genesis, ended.clusterId, ended.records)
+      if (backup !== undefined && old !== 'lives')
+        await warnOfSurvivors(session, machine.membership().nodes)
+      const { reads } = machine
       const standing = standingAtRestore(reads, body.logTime)
-      const lost = replicas && findLostValues(reads, body.revision, replicas.flat())
+      const comparison = compareWithReaders(reads, body.revision, readers)
       const signed = unsigned(body)
       const file = restoreFileOf(session)
       await writeRestoreFile(file, signed)
       await noteSource(session, options)
       const need = ended.genesis.floor.sys
-      const undone = { rollouts: standing.rollouts, lostValues: lost ?? null }
+      const undone = { rollouts: standing.rollouts, ...comparison }
       const json = { file, from: ended.from, needed: need, ...restoreJson(body, signed), ...undone }
       output.result(json, () => [
         ...restoreLines(body, signed, { nowMs: at, standing }),
-        ...lostValueLines(lost),
+        ...comparisonLines(comparison),
         `  document      ${file}`,
       ])
       output.note(
@@ -190,6 +194,21 @@ export function define(command: Command, open: OpenSession): void {
         'Then run `countersign restore finish` here, with the same --backup or --survivor.',
       )
     })
+}
+
+/** The disk of a node has what came after the backup. */
+async function warnOfSurvivors(
+  { directory, output }: Session,
+  members: readonly Pick<GenesisNode, 'id'>[],
+): Promise<void> {
+  for (const { id } of members) {
+    const folder = path.join(directory, 'nodes', id)
+    if (!(await exists(path.join(folder, 'data')))) continue
+    const file = escapeLine(path.join(folder, 'node.json'))
+    output.warn(
+      `The data of ${id} is on this machine, and may be newer than the backup. To restore from it, use --survivor ${file}`,
+    )
+  }
 }
 
 /** Returns the status of the old cluster that the signers will confirm. Throws OLD_CLUSTER_ANSWERS. */

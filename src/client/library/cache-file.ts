@@ -34,6 +34,8 @@ interface Stored extends CachedValues {
   readonly of: string
   /** A hash of the cluster, prefix and service. Release 0.3 did not write it. */
   readonly service?: string
+  /** What was read, so that a restore can tell which paths were deleted. Release 0.6 did not write it. */
+  readonly prefixes?: readonly string[]
   readonly signed?: SignedNotes
 }
 
@@ -94,7 +96,7 @@ export class CacheFile {
     })
     const stored = recordInCache(text)
     if (stored === undefined) return null
-    const { of, service, ...values } = stored
+    const { of, service, prefixes: _prefixes, ...values } = stored
     if (of !== this.#of && service !== this.#service) return null
     return { ...values, needsListing: of !== this.#of }
   }
@@ -125,6 +127,7 @@ export class CacheFile {
       format: 1,
       of: kept.needsListing === true ? '' : this.#of,
       service: this.#service,
+      prefixes: this.#prefixes,
       ...kept,
       signed: signedNotesOf(valuesIn(kept)),
     }

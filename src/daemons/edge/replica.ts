@@ -152,13 +152,7 @@ export class Replica {
   static async read(options: ReplicaOptions): Promise<Replica> {
     const { store, genesis, clusterId, trust } = options
     const restore = await storedRestore(store, trust)
-    const view = new View(genesisDocuments(genesis))
-    const stored = await store.get(keys.restored)
-    const restored = stored && (readJson(stored) as Restored)
-    if (restored !== null) view.restore(restored)
-    await dropStagesOfOtherEpochs(store, view.revision)
-    const skipped = new SkippedChanges(view, store, options.recheckMs)
-    await skipped.replay(storedBatches(store))
+    const { view, restored, skipped } = await readView(options)
     const steps = []
     for await (const [, content] of store.below(keys.steps)) steps.push(readStep(content))
     const tip = await store.get(keys.tip)
@@ -402,6 +396,26 @@ async function logDeletions(store: EdgeStore): Promise<readonly EdgeRecord[]> {
     for await (const [key] of store.below(prefix)) before.push({ key, content: null })
   }
   return before
+}
+
+/** Rebuilds the values from the store. Throws STORE_DAMAGED. */
+export async function readView({
+  store,
+  genesis,
+  recheckMs,
+}: Pick<ReplicaOptions, 'store' | 'genesis' | 'recheckMs'>): Promise<{
+  readonly view: View
+  readonly restored: Restored | null
+  readonly skipped: SkippedChanges
+}> {
+  const view = new View(genesisDocuments(genesis))
+  const stored = await store.get(keys.restored)
+  const restored = stored && (readJson(stored) as Restored)
+  if (restored !== null) view.restore(restored)
+  await dropStagesOfOtherEpochs(store, view.revision)
+  const skipped = new SkippedChanges(view, store, recheckMs)
+  await skipped.replay(storedBatches(store))
+  return { view, restored, skipped }
 }
 
 /** A build that does not know stages leaves their records behind when it switches to another epoch. */

@@ -340,9 +340,15 @@ async function setAside(file: string, why: string): Promise<string> {
 }
 
 /** Returns undefined if the text is no memory, or has no values yet. */
-export function recordInMemory(text: string): StoredRecord | undefined {
+export function recordInMemory(
+  text: string,
+): (StoredRecord & Pick<Stored, 'skipped'> & { readonly prefixes: readonly string[] }) | undefined {
   const stored = storedIn(text)
-  return stored === null ? undefined : recordIn(stored, 0)
+  const record = stored === null ? undefined : recordIn(stored, 0)
+  if (stored === null || record === undefined) return undefined
+  // `of` is the cluster's id and then the prefix, which may have spaces itself.
+  const prefixes = / (\/.*)$/s.exec(stored.of)?.slice(1) ?? []
+  return { ...record, prefixes, skipped: stored.skipped ?? [] }
 }
 
 /** Returns null if the text is not in the format that {@link Memory} writes. */

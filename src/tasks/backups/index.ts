@@ -18,7 +18,7 @@ export {
   unsigned,
   writeRestoreFile,
 } from './restore-file.js'
-export { findLostValues, lostValueLines } from './lost-values.js'
+export { compareWithReaders, comparisonLines, type HeldValues } from './lost-values.js'
 export { notedSource, noteSource } from './restore-source.js'
 export { refuseUnnamed } from './verify-source.js'
 export { standingAtRestore, type StandingAtRestore } from './standing-at-restore.js'

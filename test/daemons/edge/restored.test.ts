@@ -8,6 +8,8 @@ import { day, json, minute, signerOf } from '../../support/state-machine/harness
 import { until } from '../../support/in-process-cluster.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { EdgeStore } from '../../../src/server/storage/index.js'
+import { readDataFolder } from '../../../src/daemons/edge/index.js'
+import { compareWithReaders } from '../../../src/tasks/backups/index.js'
 import { upstream, edgeBelow, type Upstream } from './upstream.js'
 
 /** What is in the backup. */
@@ -63,6 +65,29 @@ await t.test('an edge goes over to the restored cluster, and never back', async 
   t.match(back.edge.status(), { ready: true, revision })
   t.same(await back.get('/config/prod/both'), [200, 1])
   t.same([...first.alarms, ...back.alarms], [], 'another log is no contradiction of the first')
+})
+
+await t.test('the folder of a running edge shows what a restore would lose', async (t) => {
+  const old = await upstream(t, backedUp())
+  old.write('/prod/both', 2)
+  const revision = old.write('/prod/kept', null)
+  const directory = path.join(t.testdir(), 'edge')
+  const { edge } = await edgeBelow(t, old.harness, { join: [old.address], directory })
+  await until(() => edge.status().ready && edge.status().revision === revision)
+  const { machine, index, genesis, clusterId } = backedUp()
+  const held = await readDataFolder(directory, { genesis, clusterId })
+  const { lostValues } = compareWithReaders(machine.reads, index, [held])
+  t.strictSame(
+    lostValues?.map((one) => [one.path, one.held]),
+    [
+      ['/prod/both', 2],
+      ['/prod/kept', undefined],
+    ],
+  )
+  await t.rejects(readDataFolder(directory, { genesis, clusterId: 'ab'.repeat(32) }), {
+    code: 'INPUT_INVALID',
+    message: /IDENTITY_MISMATCH/,
+  })
 })
 
 await t.test('a new edge, one below it, and who watches them', async (t) => {

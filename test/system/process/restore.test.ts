@@ -15,16 +15,22 @@ import {
   writeRestoreFile,
 } from '../../../src/tasks/backups/restore-file.js'
 import { connect } from '../../../src/client/api/index.js'
+import { CacheFile } from '../../../src/client/library/cache-file.js'
 import { onlyThorough } from '../../support/thorough.js'
 
 /** A second cluster on the material of the first one. */
-async function restored(t: Test, stage: ProcessCluster, source: readonly string[]) {
+async function restored(
+  t: Test,
+  stage: ProcessCluster,
+  source: readonly string[],
+  found: object = {},
+) {
   const { directory } = stage
   const say = (...words: readonly string[]) => stage.countersign(...words)
   const hosts = loopbackHosts(3)
   const nodes = hosts.flatMap((host, n) => ['--node', `new-${n + 1}=${host}`])
   const prepared = await say('restore', 'prepare', ...source, ...nodes, '--reason', 'Fire')
-  t.ok(prepared.ok, JSON.stringify(prepared))
+  t.match(prepared, { ok: true, result: found })
   const { body } = await readRestoreFile(path.join(directory, 'restore.json'))
   const swapped = path.join(directory, 'swapped.json')
   await writeRestoreFile(swapped, unsigned({ ...body, post: 'ab'.repeat(32) }))
@@ -71,7 +77,14 @@ await t.test('from a backup: everything up to it, and nothing of the time after'
   const { revision: seen } = await stage.client.get('/prod/lost')
   await Promise.all(stage.cluster.nodes.map((node) => node.kill()))
 
-  const cluster = await restored(t, stage, ['--backup', backup])
+  const cache = path.join(stage.directory, 'cache', 'shop')
+  await new CacheFile(cache, ['/prod/'], { service: [], unit: [] }).write({
+    revision: seen,
+    confirmedAt: 0,
+    values: [['/prod/both', { value: 2, revision: seen }]],
+  })
+  const lostValues = [{ path: '/prod/both', held: 2, restored: 1 }, { path: '/prod/kept' }]
+  const cluster = await restored(t, stage, ['--backup', backup], { lostValues })
   const client = connect({
     addresses: cluster.file.nodes.map((node) => node.client),
     ca: cluster.file.ca,
