@@ -40,6 +40,7 @@ import {
   resolveMirror,
   resolveTrust,
   resolveTrustPolicy,
+  trustInResolved,
   type TrustFlags,
 } from './trust.js'
 import type { OpenSession } from '../command-module.js'
@@ -141,7 +142,9 @@ async function verifyDivergence(session: Session, { name, bytes }: File, options
       'Use only `--genesis <file>`.',
     )
   }
-  const report = checkDivergence(bytes, await resolveGenesis(session, genesis))
+  const genesisBytes = await resolveGenesis(session, genesis)
+  const trust = await trustInResolved(session, genesisBytes, options)
+  const report = checkDivergence(bytes, genesisBytes, trust)
   printReport(session, name, report, report, () => [
     ...report.findings.map(findingLine),
     `${escapeLine(report.node)} signed a different history than its cluster`,

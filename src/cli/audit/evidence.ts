@@ -107,6 +107,7 @@ async function sourceOf(
     restrictions: () => Promise.resolve(restrictions),
     redactions: () => Promise.resolve(redactions),
     standingChanges: async () => (await client.listChanges({ prefix: standingPrefix })).value,
+    nodes: () => log.nodes(),
     part: (digest) => log.part(digest),
     read: (path) => client.get(path),
     hashes: (index) => log.hashes(BigInt(index)),

@@ -50,7 +50,16 @@ export async function resolveTrust(session: Session, flags: TrustFlags): Promise
     } as const
     return withRestores(trust, restore)
   }
-  const trust = trustInGenesis(await resolveGenesis(session, genesis))
+  return trustInResolved(session, await resolveGenesis(session, genesis), flags)
+}
+
+/** `genesisBytes` are what `resolveGenesis` has returned for these flags. */
+export async function trustInResolved(
+  session: Session,
+  genesisBytes: Uint8Array,
+  { genesis, restore }: TrustFlags,
+): Promise<Trust> {
+  const trust = trustInGenesis(genesisBytes)
   return withRestores(
     genesis === undefined ? trustInFolder(await session.cluster()) : trust,
     restore,

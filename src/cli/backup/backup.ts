@@ -262,7 +262,7 @@ async function withLatestNodes(
   )
   const [longest = null] = proofs
     .filter((proof) => proof !== null)
-    .sort((a, b) => b.members.length - a.members.length)
+    .sort((a, b) => b.handovers.length - a.handovers.length)
   return { ...log, policy: policyFor({ origin }, log.policy, longest) }
 }
 

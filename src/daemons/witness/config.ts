@@ -1,6 +1,6 @@
 /** The configuration file of a witness: its name, its address, and the logs that it cosigns. */
 import path from 'node:path'
-import { decodeGenesis } from '../../core/approval/index.js'
+import { decodeGenesis, isRestoreName, restoreNameForm } from '../../core/approval/index.js'
 import { isOrigin, type WitnessedLog } from '../../core/audit/index.js'
 import {
   decodeVerifierKey,
@@ -56,11 +56,14 @@ function logsOf(list: readonly Json[]): ReadonlyMap<string, WitnessedLog> {
     const fields = new Fields(each, where)
     const keys = fields.texts('keys').map((text) => logKeyOf(text, `${where}.keys`))
     const origin = fields.textOrNone('origin') ?? keys[0]?.name
+    const restore = fields.textOrNone('restore') ?? undefined
     fields.end()
+    if (restore !== undefined && !isRestoreName(restore))
+      throw badInput(`${where}.restore must have ${restoreNameForm}.`)
     if (keys.length === 0 || origin === undefined) throw badInput(`${where} has no keys.`)
     if (!isOrigin(origin)) throw badInput(`${where}.origin is not a valid log origin.`)
     if (logs.has(origin)) throw badInput(`${where}: ${origin} is listed twice.`)
-    logs.set(origin, { origin, keys })
+    logs.set(origin, { origin, keys, ...(restore !== undefined && { restore }) })
   }
   return logs
 }

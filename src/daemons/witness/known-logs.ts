@@ -20,19 +20,20 @@ export class KnownLogs {
 
   /** Returns false unless `bytes` prove that the known nodes have handed over. */
   learn(origin: string, bytes: Uint8Array): boolean {
-    const configured = this.#configured.get(origin)?.keys ?? []
+    const { keys: configured = [], restore } = this.#configured.get(origin) ?? {}
     const policy: TrustPolicy = {
       logs: configured.map((key) => ({ key })),
       witnesses: new Map(),
       groups: new Map(),
       quorum: null,
+      restores: restore === undefined ? [] : [restore],
     }
     const proof = laterNodesProof(bytes, this.#learned.get(origin)?.proof ?? null, {
       origin,
       policy,
     })
+    if (proof === null) return false
     const followed = policyFor({ origin }, policy, proof)
-    if (proof === null || followed === policy) return false
     const all = [...configured, ...followed.logs.map(({ key }) => key)]
     const keys = [...new Map(all.map((key) => [encodeVerifierKey(key), key])).values()]
     this.#learned.set(origin, { origin, keys, proof })

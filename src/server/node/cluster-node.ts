@@ -57,6 +57,7 @@ export class ClusterNode implements NodePort {
   readonly #options: ClusterNodeOptions
   readonly #engine: NodeEngine
   readonly #consumers: Consumers
+  readonly #nodesProof: () => Promise<Uint8Array>
   readonly #witnesses: Witnesses
   readonly #analyser: Analyser | null
   readonly #relay: StatementRelay
@@ -117,6 +118,7 @@ export class ClusterNode implements NodePort {
     }
     const receipts = new Receipts(receiptParts)
     const nodesProof = (): Promise<Uint8Array> => receipts.composeNodes(machine.nodesEvidence())
+    this.#nodesProof = nodesProof
     this.#witnesses = new Witnesses({
       ...byMajority,
       links: options.witnesses ?? [],
@@ -380,7 +382,7 @@ export class ClusterNode implements NodePort {
     this.#quiet()
     const { failed } = this.#options
     if (thrown instanceof Diverged) {
-      const located = locateDivergence(thrown, this.#options)
+      const located = locateDivergence(thrown, { ...this.#options, nodesProof: this.#nodesProof })
       void this.identities
         .part()
         .then(() => located)

@@ -18,7 +18,10 @@ import {
 import {
   checkCluster,
   checkReceipt,
+  decodeNodesProof,
   decodeReceiptFile,
+  nodesAt,
+  policyFor,
   provenRollback,
   provenSigners,
   type Receipt,
@@ -121,7 +124,7 @@ async function check(next: NextLine, trust: Trust, hasProof: boolean): Promise<E
   const { period, older, lateStart } = leaves
   const { origin, root } = signed.checkpoint
   const size = Number(signed.checkpoint.size)
-  const signers = signersIn(head, receiptIn(await next()), trust)
+  const signers = signersIn(head, await next(), trust)
   const cosigned = 'step' in signers ? null : checkCheckpoint(signed, signers)
   const signedAt = signedAtOf(signed)
   // A trust policy may name no node. The times of the nodes then count only as far as a witness confirms them.
@@ -232,16 +235,23 @@ function receiptIn(line: string | null): Receipt | null {
   return decoded.kind === 'ok' && decoded.value.kind === 'receipt' ? decoded.value.receipt : null
 }
 
-/** Returns the keys that must have signed the checkpoint, or why they are not known. */
+/** Returns the keys that must have signed the checkpoint, or why they are not known. `line` is a receipt or a proof of the nodes. */
 function signersIn(
-  { genesis }: OpenedHead,
-  receipt: Receipt | null,
+  { genesis, signed: { checkpoint } }: OpenedHead,
+  line: string | null,
   trust: Trust,
 ): TrustPolicy | Finding<string> {
-  if (trust.kind === 'policy') return (receipt && provenSigners(receipt, trust)) ?? trust.policy
-  const { cluster, finding: ofCluster } = checkCluster(receipt ?? { genesis, epoch: null }, trust)
+  const receipt = receiptIn(line)
+  // A receipt is fetched after the checkpoint, and may show later nodes.
+  const members = receipt?.members.filter(({ proof }) => proof.index < checkpoint.size) ?? []
+  const proven = receipt && provenSigners({ ...receipt, members }, trust)
+  if (proven !== null) return proven
+  const decoded = decodeNodesProof(encoder.encode(line ?? ''))
+  const nodes = decoded.kind === 'ok' ? decoded.value : { genesis, epoch: null, handovers: [] }
+  if (trust.kind === 'policy') return policyFor(checkpoint, trust.policy, nodes)
+  const { cluster, finding: ofCluster } = checkCluster(receipt ?? nodes, trust)
   if (cluster === null) return ofCluster
-  return (receipt && provenSigners(receipt, trust)) ?? policyOfNodes(cluster.origin, cluster.nodes)
+  return policyOfNodes(cluster.origin, nodesAt(checkpoint.size, cluster, nodes))
 }
 
 interface Log {

@@ -42,6 +42,8 @@ export interface EvidenceSource extends ReadAccess, ReasonSource {
   /** Returns the changes under /sys/standing/. */
   standingChanges(): Promise<readonly StandingChange[]>
   redactions(): Promise<readonly Redaction[]>
+  /** Returns the log's proof of the nodes, or null if it has none. */
+  nodes(): Promise<Uint8Array | null>
 }
 
 export interface Making {
@@ -98,7 +100,7 @@ export async function* proofLines(
     yield line
   }
 
-  yield await receiptOfNodes(source, latest, first)
+  yield await lineOfNodes(source, latest, first)
   const writes = period.writes.filter(({ isOfChange }) => isOfChange)
   for (let at = 0; at < writes.length; at += receiptsAheadMax) {
     const some = writes.slice(at, at + receiptsAheadMax)
@@ -230,6 +232,18 @@ async function frontierAt(source: EvidenceSource, first: number): Promise<Fronti
   }
   const rest = (await source.bundle(bundleOf(first))).slice(0, first % tileWidthMax)
   return rest.map(leafHash).reduce(appendLeaf, frontier)
+}
+
+/** No receipt is at hand if the exporter may not read the change, or if none has followed a restore. */
+async function lineOfNodes(
+  source: EvidenceSource,
+  latest: string | null,
+  first: number,
+): Promise<string> {
+  const receipt = await receiptOfNodes(source, latest, first)
+  if (receipt !== noReceipt || isSignedByFounders(source)) return receipt
+  const proof = await source.nodes()
+  return proof === null ? noReceipt : dense(decoder.decode(proof))
 }
 
 /**

@@ -2,7 +2,11 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { tileAt, tileWidthMax } from '../../core/audit/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { readMirroredPart, type SignedCheckpoint } from '../../server/storage/index.js'
+import {
+  readMirroredNodes,
+  readMirroredPart,
+  type SignedCheckpoint,
+} from '../../server/storage/index.js'
 import { checkpointIn } from './checkpoint.js'
 import { answerTimeoutMs } from './limits.js'
 import { fetchParts, LogClient, type LogAccess } from './log-client.js'
@@ -17,6 +21,8 @@ export interface LogSource {
   hashes(bundle: bigint): Promise<Uint8Array>
   /** Returns a detached part, unverified, or null if the log does not have it. */
   part(digest: string): Promise<Uint8Array | null>
+  /** Returns the proof of a cluster's nodes, unverified, or null if the log does not have it. */
+  nodes(): Promise<Uint8Array | null>
   /** Returns the available detached parts that these leaves refer to, keyed by digest. */
   partsOf(leaves: readonly Uint8Array[]): Promise<ReadonlyMap<string, Uint8Array>>
 }
@@ -53,6 +59,7 @@ async function servedLog(url: string, others: OtherNodes, access?: LogAccess): P
       }),
     hashes: (index) => ask((client) => client.hashes(index)),
     part: (digest) => ask((client) => client.part(digest)),
+    nodes: () => ask((client) => client.nodes()),
     partsOf: (leaves) => ask((client) => fetchParts(client, leaves)),
   }
 }
@@ -94,6 +101,7 @@ export function mirroredLog({ directory, checkpoint, note, tiles }: Mirror): Log
     bundles: (from = 0n) => bundlesOf({ checkpoint }, from, (index) => tiles.bundle(index)),
     hashes: (index) => tiles.tile({ level: 0, index, width: tileWidthMax }),
     part,
+    nodes: () => readMirroredNodes(directory),
     partsOf: (leaves) => fetchParts({ part }, leaves),
   }
 }

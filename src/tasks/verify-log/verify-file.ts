@@ -1,5 +1,5 @@
 /** Verifies state proofs and the evidence of a diverged node, for `countersign audit verify`. */
-import { decodeGenesis, type Genesis } from '../../core/approval/index.js'
+import { decodeGenesis, type GenesisNode } from '../../core/approval/index.js'
 import {
   cosignatureVerifier,
   cosignerName,
@@ -11,17 +11,26 @@ import {
   type TrustPolicy,
   type Verdict,
 } from '../../core/audit/index.js'
+import {
+  checkCluster,
+  decodeNodesProof,
+  nodesAt,
+  type NodesProof,
+  type Trust,
+} from '../../core/audit/receipt/index.js'
 import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import { unlessRefused } from '../../base/failures.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { membersOf } from '../../base/unknown-json.js'
 import {
+  asJson,
   decodePublicKey,
   noteKeyTypes,
   parseNote,
   verifierKey,
   verifyNote,
+  type Note,
   type NoteVerifier,
 } from '../../core/signing/index.js'
 import {
@@ -80,25 +89,37 @@ export function looksLikeDivergence(bytes: Uint8Array): boolean {
   return Buffer.from(bytes.subarray(0, 256)).includes(`"${format}"`)
 }
 
-/** Throws PROOF_MALFORMED, GENESIS_INVALID, VERSION_UNKNOWN. */
-export function checkDivergence(bytes: Uint8Array, genesisBytes: Uint8Array): DivergenceReport {
-  const { genesis, clusterId } = unlessRefused(decodeGenesis(genesisBytes))
-  const { node, cluster, own } = read(bytes)
-  const origin = `${genesis.name}/${clusterId}`
-  const verifiers = cosignersOf(genesis, origin)
-  const theirs = checkNote(cluster, origin, [...verifiers.values()])
+/** `trust` is that of `genesisBytes`. Throws PROOF_MALFORMED, GENESIS_INVALID, VERSION_UNKNOWN. */
+export function checkDivergence(
+  bytes: Uint8Array,
+  genesisBytes: Uint8Array,
+  trust: Trust,
+): DivergenceReport {
+  const { genesis } = unlessRefused(decodeGenesis(genesisBytes))
+  const { node, cluster, own, nodes } = read(bytes)
+  const proof = nodes ?? { genesis: asJson(genesis), epoch: null, handovers: [] }
+  const { cluster: known, finding } = checkCluster(proof, trust)
+  if (known === null)
+    return { verdict: finding.verdict, node, findings: [{ ...finding, step: 'cluster' }] }
+  const { origin } = known
+  const members = nodesAt(parseSigned(cluster).checkpoint.size, known, proof)
+  const voters = members.filter(({ role }) => role === 'voter')
+  const theirs = checkNote(cluster, origin, cosignersOf(voters, origin))
   const findings: Finding<'cluster' | 'node'>[] = []
   const say = (step: 'cluster' | 'node', verdict: Verdict, found: string): void => {
     findings.push({ step, verdict, found })
   }
-  const of = `${theirs.signers} of ${verifiers.size} founding nodes`
+  const of = `${theirs.signers} of ${voters.length} nodes`
   const size = String(theirs.checkpoint.size)
   if (theirs.why !== null) say('cluster', 'invalid', theirs.why)
-  else if (2 * theirs.signers <= verifiers.size) say('cluster', 'undecided', `signed by ${of}`)
+  else if (2 * theirs.signers <= voters.length) say('cluster', 'undecided', `signed by ${of}`)
   else say('cluster', 'valid', `${of} signed one tree of ${size} leaves`)
-  const verifier = verifiers.get(node)
+  const [verifier] = cosignersOf(
+    members.filter(({ id }) => id === node),
+    origin,
+  )
   if (own === null || verifier === undefined) {
-    const why = own === null ? `${node} has not signed its tree` : `${node} is not in genesis`
+    const why = own === null ? `${node} has not signed its tree` : `${node} is no known node`
     say('node', 'undecided', why)
   } else {
     const ours = checkNote(own, origin, [verifier])
@@ -119,26 +140,34 @@ interface Evidence {
   /** The checkpoint of the cluster, as a signed note. `own` is that of the node. */
   readonly cluster: string
   readonly own: string | null
+  /** Null in a file of 0.6, which then counts only among the founding nodes. */
+  readonly nodes: NodesProof | null
 }
 
 function read(bytes: Uint8Array): Evidence {
-  const { node, cluster, own } = membersOf(tryParseJson(new TextDecoder().decode(bytes)))
-  if (typeof node === 'string' && typeof cluster === 'string') {
-    return { node, cluster, own: typeof own === 'string' ? own : null }
-  }
-  throw malformed('it lacks the node or the checkpoint')
+  const { node, cluster, own, nodes } = membersOf(tryParseJson(new TextDecoder().decode(bytes)))
+  if (typeof node !== 'string' || typeof cluster !== 'string')
+    throw malformed('it lacks the node or the checkpoint')
+  const proof = typeof nodes === 'string' ? decodeNodesProof(Buffer.from(nodes)) : null
+  if (proof?.kind === 'refused') throw malformed(proof.why)
+  return { node, cluster, own: typeof own === 'string' ? own : null, nodes: proof?.value ?? null }
 }
 
-function cosignersOf(genesis: Genesis, origin: string): ReadonlyMap<string, NoteVerifier> {
-  const verifiers = new Map<string, NoteVerifier>()
-  for (const { id, role, cosignerKey } of genesis.nodes) {
+function cosignersOf(nodes: readonly GenesisNode[], origin: string): readonly NoteVerifier[] {
+  return nodes.flatMap(({ id, cosignerKey }) => {
     const decoded = decodePublicKey(cosignerKey)
-    if (role !== 'voter' || decoded.kind === 'refused') continue
+    if (decoded.kind === 'refused') return []
     const name = cosignerName(origin, id)
-    const key = verifierKey(name, noteKeyTypes.cosignature, decoded.publicKey)
-    verifiers.set(id, cosignatureVerifier(key))
-  }
-  return verifiers
+    return cosignatureVerifier(verifierKey(name, noteKeyTypes.cosignature, decoded.publicKey))
+  })
+}
+
+function parseSigned(text: string): { readonly note: Note; readonly checkpoint: ParsedCheckpoint } {
+  const note = parseNote(Buffer.from(text))
+  if (note.kind === 'refused') throw malformed(note.why)
+  const checkpoint = parseCheckpoint(note.value.text)
+  if (checkpoint.kind === 'refused') throw malformed(checkpoint.why)
+  return { note: note.value, checkpoint: checkpoint.value }
 }
 
 function checkNote(
@@ -150,11 +179,7 @@ function checkNote(
   readonly signers: number
   readonly why: string | null
 } {
-  const note = parseNote(Buffer.from(text))
-  if (note.kind === 'refused') throw malformed(note.why)
-  const parsed = parseCheckpoint(note.value.text)
-  if (parsed.kind === 'refused') throw malformed(parsed.why)
-  const checkpoint = parsed.value
+  const { note, checkpoint } = parseSigned(text)
   if (checkpoint.origin !== origin) {
     return {
       checkpoint,
@@ -162,7 +187,7 @@ function checkNote(
       why: `it belongs to another log: ${shortOrigin(checkpoint.origin)}`,
     }
   }
-  const verified = verifyNote(note.value, verifiers)
+  const verified = verifyNote(note, verifiers)
   if (verified.kind === 'ok') return { checkpoint, signers: verified.verified.length, why: null }
   return { checkpoint, signers: 0, why: verified.by === null ? null : verified.why }
 }

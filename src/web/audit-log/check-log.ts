@@ -12,7 +12,7 @@ import {
   type TrustPolicy,
   type Verdict,
 } from '../../core/audit/index.js'
-import { policyFor } from '../../core/audit/receipt/in-browser.js'
+import { decodeNodesProof, policyFor } from '../../core/audit/receipt/in-browser.js'
 import { maxOf } from '../../base/lists.js'
 import { parseNote, toHex } from '../../core/signing/index.js'
 import type { ServedLog, SignedCheckpoint } from './served-log.js'
@@ -60,7 +60,10 @@ export async function checkLog(
     const report = checkCheckpoint(signed, policy)
     if (report.verdict !== 'undecided') return report
     // Nodes that joined later may have signed.
-    return checkCheckpoint(signed, policyFor(signed.checkpoint, policy, await log.nodes(token)))
+    const bytes = await log.nodes(token)
+    const decoded = bytes && decodeNodesProof(bytes)
+    const nodes = decoded?.kind === 'ok' ? decoded.value : null
+    return checkCheckpoint(signed, policyFor(signed.checkpoint, policy, nodes))
   }
   const report = await check(seen)
   const known = before && (await remembered(before, check))

@@ -92,6 +92,7 @@ async function servedSource(): Promise<EvidenceSource> {
       const tile = tileAt(0, BigInt(index), signed.checkpoint.size)
       return tile === null ? [] : log.bundle(tile, await readToken())
     },
+    nodes: async () => log.nodes(await readToken()),
     part: async (digest) => log.part(digest, await readToken()),
     async receipt(changeId) {
       const answer = await fetchBytes(`/receipts/${changeId}`)

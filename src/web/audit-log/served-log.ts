@@ -16,11 +16,7 @@ import {
   type Tile,
   type TileContent,
 } from '../../core/audit/index.js'
-import {
-  decodeNodesProof,
-  nodesProofName,
-  type NodesProof,
-} from '../../core/audit/receipt/in-browser.js'
+import { nodesProofName } from '../../core/audit/receipt/in-browser.js'
 import { isErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { parseNote, type Note } from '../../core/signing/index.js'
@@ -101,10 +97,8 @@ export class ServedLog {
   }
 
   /** Fetches the proof of the cluster's nodes. Returns null if the node gives none to this reader. */
-  async nodes(token: string | null): Promise<NodesProof | null> {
-    const bytes = await get(nodesProofName, 'no-store', token).catch(() => null)
-    const decoded = bytes && decodeNodesProof(bytes)
-    return decoded?.kind === 'ok' ? decoded.value : null
+  nodes(token: string | null): Promise<Uint8Array | null> {
+    return get(nodesProofName, 'no-store', token).catch(() => null)
   }
 
   /** Fetches a detached part, or returns null if the node does not have it. */

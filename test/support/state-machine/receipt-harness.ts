@@ -91,7 +91,7 @@ export class ReceiptHarness extends AuditHarness {
   /** Adds one node and removes another, each by an approved change. `signers` certify both, and all that follows. */
   replaceByChanges(old: string, added: string, signers: readonly string[]): void {
     this.majority = signers
-    this.activated({ [`/sys/nodes/${added}`]: json(nodeAt(added, 7200 + this.index)) })
+    this.activated({ [`/sys/nodes/${added}`]: json(nodeAt(added, 7200 + (this.index % 30_000))) })
     this.activated({ [`/sys/nodes/${old}`]: null })
   }
 

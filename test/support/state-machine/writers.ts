@@ -61,6 +61,14 @@ export class WritersHarness extends HealingHarness {
     return changeId
   }
 
+  /** A while later, the last voter leads and certifies with one other. After a replacement, that is the new node. */
+  certifyByNewest(): void {
+    this.majority = this.voters.toReversed().slice(0, 2)
+    this.certify()
+    this.tick(minute)
+    this.certify()
+  }
+
   /** The autopilot replaces the last voter but the two that sign checkpoints, with the next standby. */
   replaceNode(): void {
     const node = this.voters.at(-1) ?? ''

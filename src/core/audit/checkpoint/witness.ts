@@ -34,6 +34,8 @@ export interface WitnessedLog {
   readonly origin: string
   /** At least one key of type 0x01. Their names may differ from the origin. */
   readonly keys: readonly VerifierKey[]
+  /** The name of the restore that began a cluster's log. Without it, no later nodes of that log are learned. */
+  readonly restore?: string
 }
 
 /** The latest checkpoint that the witness cosigned for one origin. */

@@ -141,7 +141,7 @@ export function decodeExcerpt(
 
 const nodeList = uniqueListOf(levelOneNode, by('id'), { min: 1, max: limits.nodesMax })
 
-function expectHandover(json: Json): ExcerptHandover {
+export function expectHandover(json: Json): ExcerptHandover {
   const of = expectFields(json, 'a handover', ['leaf', 'proof', 'nodes'])
   const nodes = of('nodes')
   if (nodeList(nodes, 'nodes') !== null) throw new MalformedField('a handover has no list of nodes')

@@ -42,7 +42,7 @@ import { checkPeople, decodeRules } from './check-people.js'
 import type { ReceiptFile } from './decode-receipt.js'
 import { detectorActionsIn, replacementOpsIn, type DetectorAction } from './detector-writes.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
-import { followPolicy, type Handover } from './follow-policy.js'
+import { checkHandover, followPolicy, type Handover } from './follow-policy.js'
 import { LastCheck } from './last-check.js'
 import { PastState, type EndTimes, type StageBegun, type UndoingChange } from './past-state.js'
 import { checkPromise, type PromisedPosition } from './promise.js'
@@ -433,20 +433,16 @@ function followMembers(
     const ops = isReplacement ? replacementOpsIn(content, nodes) : content.body.ops
     if (ops === null) return stopped('invalid', 'no approved autopilot could make this replacement')
     for (const op of ops) applyNodeOp(nodes, op)
-    // A node that just joined may lead and sign as the log. Only the cosignatures need the previous nodes.
-    const mayLead = [
-      ...new Map([...before, ...nodes.values()].map((one) => [one.logKey, one])).values(),
-    ]
-    const { logs } = policyOfNodes(origin, mayLead)
-    const proven = checkProof(step.proof, { ...policy, logs }, hashOfLeaf(step.leaf))
+    const handover = { before, after: [...nodes.values()], leaf: step.leaf, proof: step.proof }
+    const proven = checkHandover(handover, origin)
     const fault = proven.findings.find(({ verdict }) => verdict === proven.verdict)
     if (proven.verdict !== 'valid') return stopped(proven.verdict, fault?.found ?? '')
     if (step.proof.index <= last) return stopped('invalid', 'it is older than the previous step')
     last = step.proof.index
     // A leaf has the membership after its whole Raft entry, which may have activated the next step too.
     if (content.facts.nodes === nodesDigest(nodes.values())) {
-      handovers.push({ before, after: [...nodes.values()], leaf: step.leaf, proof: step.proof })
-      before = [...nodes.values()]
+      handovers.push(handover)
+      before = handover.after
     } else if (members[at + 1]?.leaf['ri'] !== step.leaf['ri']) {
       return stopped('undecided', 'an earlier change of the nodes is not in the receipt')
     }

@@ -134,7 +134,7 @@ function expectReceipt(json: Json): Receipt {
   }
 }
 
-export function expectMembers(json: Json): Receipt['members'] {
+function expectMembers(json: Json): Receipt['members'] {
   return expectList(json, 'members').map((each) =>
     expectActivation(expectFields(each, 'members', activationFields), 'members.'),
   )

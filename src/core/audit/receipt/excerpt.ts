@@ -7,12 +7,11 @@ import { MapExtract, recordHashHex } from '../state-map-proof.js'
 import { fromHex } from '../../signing/base64.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
 import { envelopeToJson, type Envelope } from '../../signing/envelope.js'
-import { asJson, type Json } from '../../signing/json.js'
-import { renderProofFile } from '../checkpoint/check-proof.js'
+import type { Json } from '../../signing/json.js'
 import { checkCluster, type Trust } from './check-cluster.js'
 import { trustedNow } from './check-receipt.js'
 import { signedLeafJson, type Receipt } from './receipt.js'
-import { stateJson } from './render.js'
+import { handoverJson, stateJson } from './render.js'
 import type { ExcerptHandover, ReceiptExcerpt } from '../frozen/fields.js'
 
 /** `keep` selects the approvals to include. */
@@ -58,12 +57,6 @@ export function renderExcerpt(excerpt: ReceiptExcerpt): Json {
     ...signedLeafJson(excerpt),
     approvals: approvals.map(envelopeToJson),
     state: stateJson(state),
-    ...(handovers && {
-      handovers: handovers.map(({ leaf, proof, nodes }) => ({
-        leaf,
-        proof: renderProofFile(proof),
-        nodes: asJson(nodes),
-      })),
-    }),
+    ...(handovers && { handovers: handovers.map(handoverJson) }),
   }
 }

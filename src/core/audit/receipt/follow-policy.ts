@@ -5,8 +5,9 @@
 import { isSameBytes } from '../../../base/bytes.js'
 import type { GenesisNode } from '../../approval/documents/types.js'
 import type { VerifierKey } from '../../signing/note.js'
-import { checkCheckpoint } from '../checkpoint/check-proof.js'
+import { checkCheckpoint, checkProof, type ProofReport } from '../checkpoint/check-proof.js'
 import type { TrustPolicy } from '../checkpoint/trust-policy.js'
+import { hashOfLeaf } from '../frozen/activation-leaf.js'
 import { policyOfNodes } from '../frozen/nodes-policy.js'
 import { isNode } from './check-cluster.js'
 import type { ProvenActivation } from './receipt.js'
@@ -15,6 +16,16 @@ import type { ProvenActivation } from './receipt.js'
 export interface Handover extends Pick<ProvenActivation, 'leaf' | 'proof'> {
   readonly before: readonly GenesisNode[]
   readonly after: readonly GenesisNode[]
+}
+
+/** A node that has just joined may lead and sign as the log. Only the cosignatures need the previous nodes. */
+export function checkHandover(
+  { leaf, proof, before, after }: Handover,
+  origin: string,
+): ProofReport {
+  const mayLead = [...new Map([...before, ...after].map((one) => [one.logKey, one])).values()]
+  const { logs } = policyOfNodes(origin, mayLead)
+  return checkProof(proof, { ...policyOfNodes(origin, before), logs }, hashOfLeaf(leaf))
 }
 
 /**

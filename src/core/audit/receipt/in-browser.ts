@@ -5,7 +5,7 @@ import { decodeReceiptFile } from './decode-receipt.js'
 import type { ReceiptFinding } from './finding.js'
 import { checkReceiptFile, type ProvenChange } from './check-receipt.js'
 
-export { decodeNodesProof, nodesProofName, policyFor, type NodesProof } from './nodes-proof.js'
+export { decodeNodesProof, nodesProofName, policyFor } from './nodes-proof.js'
 
 export interface PageReport {
   readonly verdict: 'valid' | 'invalid' | 'undecided' | 'malformed'

@@ -8,8 +8,10 @@ export {
   decodeNodesProof,
   encodeNodesProof,
   laterNodesProof,
+  nodesAt,
   nodesProofBytesMax,
   nodesProofName,
+  nodesProofOf,
   policyFor,
   type NodesProof,
 } from './nodes-proof.js'

@@ -2,7 +2,9 @@
 import type { Steps } from '../../../base/steps.js'
 import { toBase64 } from '../../signing/base64.js'
 import { envelopeToJson } from '../../signing/envelope.js'
-import { compareCodeUnits, type Json, type JsonObject } from '../../signing/json.js'
+import { asJson, compareCodeUnits, type Json, type JsonObject } from '../../signing/json.js'
+import { renderProofFile } from '../checkpoint/check-proof.js'
+import type { ExcerptHandover } from '../frozen/fields.js'
 import { lineageJson } from './lineage.js'
 import { promiseFormat, type NodePromise } from './promise.js'
 import {
@@ -63,8 +65,12 @@ function receiptJson(receipt: Receipt): Json {
   }
 }
 
-export function membersJson(members: Receipt['members']): Json {
+function membersJson(members: Receipt['members']): Json {
   return members.map(activationJson)
+}
+
+export function handoverJson({ leaf, proof, nodes }: ExcerptHandover): Json {
+  return { leaf, proof: renderProofFile(proof), nodes: asJson(nodes) }
 }
 
 export function stateJson(state: StateExtract): JsonObject {

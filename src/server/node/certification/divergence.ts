@@ -12,6 +12,7 @@ import {
 } from '../../../core/audit/index.js'
 import { isSameBytes } from '../../../base/bytes.js'
 import { CountersignError } from '../../../base/errors.js'
+import { decodeLeniently } from '../../../base/text.js'
 import type { NodeId } from '../../../core/raft/index.js'
 import { fromHex, renderNote, toBase64 } from '../../../core/signing/index.js'
 import type { Machine } from '../../../domain/queries/index.js'
@@ -178,6 +179,8 @@ export interface Divergence {
    * majority has signed two histories, and this node may hold the only copy of the first.
    */
   readonly before: { readonly size: number; readonly note: string } | null
+  /** The proof of the nodes, as far as this node knows them. Null if its log could not give one. */
+  readonly nodes: string | null
 }
 
 /** The error that stops a node whose audit log differs from the majority's. It carries the evidence. */
@@ -220,10 +223,11 @@ interface LocatePorts extends SearchPorts {
   readonly machine: Pick<Machine, 'membership'>
   readonly clock: Clock
   readonly log: Logger
+  readonly nodesProof: () => Promise<Uint8Array>
 }
 
 /**
- * Returns the error with the first differing leaf added, if a peer helps to find it in time. This is the last thing
+ * Returns the error with the proof of the nodes and the first differing leaf added, if they are found in time. This is the last thing
  * that a diverged node does. Never rejects.
  */
 export async function locateDivergence(diverged: Diverged, ports: LocatePorts): Promise<Diverged> {
@@ -234,9 +238,12 @@ export async function locateDivergence(diverged: Diverged, ports: LocatePorts): 
       resolve(null)
     })
   })
-  const leaf = await Promise.race([search(diverged, ports), tooLate])
+  const [leaf, nodes] = await Promise.all([
+    Promise.race([search(diverged, ports), tooLate]),
+    Promise.race([ports.nodesProof().then(decodeLeniently, () => null), tooLate]),
+  ])
   cancel()
-  return leaf === null ? diverged : new Diverged(diverged.tree, { ...diverged.divergence, leaf })
+  return new Diverged(diverged.tree, { ...diverged.divergence, leaf, nodes })
 }
 
 async function search({ tree }: Diverged, ports: LocatePorts): Promise<FirstDifference | null> {

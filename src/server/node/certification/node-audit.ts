@@ -156,6 +156,7 @@ export class NodeAudit {
       own: await this.#ownNote(by.size),
       leaf: null,
       before: before && { size: before.size, note: before.note },
+      nodes: null,
     })
   }
 

@@ -13,6 +13,7 @@ import {
   renderPromise,
   encodeNodesProof,
   encodeReceipt,
+  nodesProofOf,
   renderRestoredState,
   signPromise,
   type IncludedLeaf,
@@ -168,7 +169,10 @@ export class Receipts {
   }: ReturnType<Machine['nodesEvidence']>): Promise<Uint8Array> {
     const size = sizeOf(this.#parts.checkpoint('certified'))
     const steps = await this.#members(members.filter(({ leaf }) => leaf < size))
-    return encodeNodesProof({ genesis: asJson(genesis), epoch, members: steps })
+    const { clusterId } = this.#parts.identity
+    return encodeNodesProof(
+      nodesProofOf({ genesis: asJson(genesis), epoch, members: steps }, clusterId),
+    )
   }
 
   #members(members: ReceiptEvidence['members']): Promise<Receipt['members']> {

@@ -55,7 +55,7 @@ export function httpWitness(key: VerifierKey, url: string): WitnessLink {
     latest: (origin, signal) => ask(`${sha256OfText(origin)}/checkpoint`, { signal }),
     async tellNodes(origin, proof, signal) {
       const path = `${sha256OfText(origin)}/${nodesProofName}`
-      // The proof names people and addresses, so another kind of witness does not get it.
+      // The proof names approvers and addresses, so another kind of witness does not get it.
       if ((await ask(path, { signal })).status !== 200) return false
       const body = new TextDecoder().decode(await proof())
       return (await ask(path, { method: 'POST', body, signal })).status === 200

@@ -2,63 +2,19 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
-import { Proofs } from '../../../../src/client/api/proofs.js'
-import { ProvenCursor } from '../../../../src/client/api/proven-cursor.js'
-import { ProvenReads } from '../../../../src/client/api/proven-reads.js'
-import { epochStartIndex } from '../../../../src/core/approval/index.js'
-import {
-  checkReceipt,
-  provenSigners,
-  type Receipt,
-} from '../../../../src/core/audit/receipt/index.js'
-import { encodeCanonical, type Json, type JsonObject } from '../../../../src/core/signing/index.js'
+import { checkReceipt, type Receipt } from '../../../../src/core/audit/receipt/index.js'
+import type { JsonObject } from '../../../../src/core/signing/index.js'
 import '../../../support/property-seed.js'
 import { autopilot } from '../../../support/state-machine/healing-harness.js'
 import { healedReceipts, writers, WritersHarness } from '../../../support/state-machine/writers.js'
 import { certifiedLie } from './lying-nodes.js'
-
-const proofsOf = ({ genesis, restores }: WritersHarness): Proofs =>
-  new Proofs({ genesis: encodeCanonical(genesis as unknown as Json), restores })
-
-const readers: Readonly<Record<string, (harness: WritersHarness) => Promise<void>>> = {
-  async 'a watch, as of a replica or an edge'(harness) {
-    const after = Math.max(1, epochStartIndex(harness.index))
-    const cursor = new ProvenCursor(after, '/', proofsOf(harness))
-    const batches = [...harness.machine.writtenSince(after, '/')]
-    for (const [at, batch] of batches.entries()) {
-      const more = batches[at + 1]?.revision === batch.revision
-      const receipt = await harness.receiptBytes(batch.changeId)
-      assert.equal(cursor.takes({ kind: 'batch', more, ...batch, receipt }), true)
-    }
-  },
-  async 'a list, as at the start of a replica or a backup'(harness) {
-    const value = harness.machine.reads.list('/', { limit: 1000 })
-    const reads = new ProvenReads({
-      reads: {
-        get: () => assert.fail('a list needs no single entry'),
-        list: () => Promise.resolve({ value, revision: harness.index }),
-        receipts: async ([changeId]) => ({ receipt: await harness.receiptBytes(changeId) }),
-        isRetryable: () => false,
-      },
-      proofs: proofsOf(harness),
-      addressesNow: () => [],
-      deadlineMs: Infinity,
-    })
-    assert.deepEqual((await reads.list('/', {})).value, value)
-  },
-  async 'a follower of the nodes, as a monitor or a courier'(harness) {
-    const receipt = await harness.receipt(harness.activated({ '/prod/last': harness.index }))
-    assert.equal(checkReceipt(receipt, harness.trust).verdict, 'valid')
-    const signers = provenSigners(receipt, harness.trust)
-    assert.deepEqual([...(signers?.witnesses.keys() ?? [])].sort(), harness.voters.toSorted())
-  },
-}
+import { readers } from './readers.js'
 
 for (const [writer, write] of Object.entries(writers)) {
   await t.test(writer, async (t) => {
     const harness = new WritersHarness()
     write(harness)
-    harness.certify()
+    harness.certifyByNewest()
     for (const [reader, read] of Object.entries(readers)) await t.resolves(read(harness), reader)
   })
 }
@@ -69,7 +25,7 @@ await t.test('any order of writers', async (t) => {
   const property = fc.asyncProperty(story, async (steps) => {
     const harness = new WritersHarness()
     for (const [, write] of steps) write(harness)
-    harness.certify()
+    harness.certifyByNewest()
     for (const read of Object.values(readers)) await read(harness)
   })
   await t.resolves(fc.assert(property, { numRuns: 8 }))
@@ -81,7 +37,25 @@ await t.test('two replacements in a row, also at the level of 0.6', async (t) =>
   harness.replaceNode()
   harness.tick(3_600_000)
   harness.replaceNode()
+  harness.certifyByNewest()
   for (const [reader, read] of Object.entries(readers)) await t.resolves(read(harness), reader)
+})
+
+await t.test('no first node is left, also after a restore', async (t) => {
+  const harness = new WritersHarness()
+  for (const epoch of ['founded', 'restored']) {
+    if (epoch === 'restored') harness.restore()
+    for (const old of harness.voters) {
+      const successor = `after-${old}`
+      harness.replaceByChanges(old, successor, [
+        ...harness.voters.filter((id) => id !== old),
+        successor,
+      ])
+    }
+    harness.certifyByNewest()
+    for (const [reader, read] of Object.entries(readers))
+      await t.resolves(read(harness), `${epoch}: ${reader}`)
+  }
 })
 
 await t.test('nodes cannot pass other writes off as those of detectors', async (t) => {

@@ -1,5 +1,7 @@
 /** A trust policy follows the nodes, and keeps demanding its witnesses. */
+import assert from 'node:assert/strict'
 import t from 'tap'
+import { restoreName } from '../../../../src/core/approval/index.js'
 import {
   checkCheckpoint,
   parseTrustPolicy,
@@ -9,15 +11,21 @@ import {
 } from '../../../../src/core/audit/index.js'
 import {
   checkReceipt,
+  decodeNodesProof,
+  encodeNodesProof,
   laterNodesProof,
   policyFor,
+  type NodesProof,
   type Receipt,
   type ReceiptLevel,
 } from '../../../../src/core/audit/receipt/index.js'
+import { beginEpoch, planEpoch } from '../../../../src/core/state-machine/index.js'
+import { verifyStrict } from '../../../../src/core/signing/index.js'
 import { exampleCosigner, utf8, vkeyOf } from '../../../support/example-log.js'
-import { factsOf } from '../../../support/state-machine/audit-harness.js'
-import { minute, nodeAt } from '../../../support/state-machine/harness.js'
+import { factsOf, quorum } from '../../../support/state-machine/audit-harness.js'
+import { json, minute, nodeAt } from '../../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../../support/state-machine/receipt-harness.js'
+import { ended, nodesOf, restored, signed } from '../../../support/state-machine/restores.js'
 
 const witness = exampleCosigner(11)
 const founding = ['node-1', 'node-2', 'node-3']
@@ -123,4 +131,63 @@ await t.test('a proof of the nodes does the same for checkpoints', async (t) => 
   const longer = await other.nodesProof()
   t.not(laterNodesProof(longer, null, log), null)
   t.equal(laterNodesProof(longer, proof, log), null, 'a longer line of other successors')
+})
+
+async function proofOf(of: ReceiptHarness): Promise<NodesProof> {
+  const decoded = decodeNodesProof(await of.nodesProof())
+  assert.ok(decoded.kind === 'ok')
+  return decoded.value
+}
+
+await t.test('one node cannot spoil the proof that a monitor keeps', async (t) => {
+  const log = { origin, policy: parsed(textOf(founding)) }
+  const whole = await proofOf(harness)
+  const later = (handovers: NodesProof['handovers'], known: NodesProof | null = null) =>
+    laterNodesProof(encodeNodesProof({ ...whole, handovers }), known, log)
+  const [first, second] = whole.handovers
+  assert.ok(first && second)
+  t.equal(later([]), null, 'it does not move the policy')
+  t.equal(later([{ ...first, nodes: [nodeAt('node-9', 7109)] }]), null, 'other nodes')
+  t.equal(later([first, first, first])?.handovers.length, 1, 'padding is dropped')
+  const withGap = later([second])
+  t.not(withGap, null, 'a majority of the founders has certified that step too')
+  t.equal(later(whole.handovers, withGap)?.handovers.length, 6, 'the whole proof goes on from it')
+})
+
+await t.test('one restored node cannot invent successors', async (t) => {
+  /** The first of the nodes hands over, with the help of as many as it needs. */
+  async function afterRestoreOf(nodes: ReturnType<typeof nodesOf>) {
+    const cluster = new ReceiptHarness()
+    cluster.tick(minute)
+    const body = planEpoch(ended(cluster), { nodes, reason: 'Fire', term: 7, at: cluster.now })
+    restored(cluster, beginEpoch(ended(cluster), signed(body, quorum), verifyStrict))
+    cluster.majority = nodes.filter(({ role }) => role === 'voter').map(({ id }) => id)
+    cluster.activated({ '/sys/nodes/heir': json(nodeAt('heir', 7900, { role: 'learner' })) })
+    const name = restoreName(signed(body, []), body)
+    return { bytes: await cluster.nodesProof(), name, origin: factsOf(cluster.machine).origin }
+  }
+  const real = await afterRestoreOf(nodesOf(1))
+  const invented = await afterRestoreOf(nodesOf(1).slice(0, 1))
+  const withCosigners = policyOfNodes(real.origin, nodesOf(1))
+  const logsOnly = { ...withCosigners, witnesses: new Map(), groups: new Map(), quorum: null }
+  const named = { ...logsOnly, restores: [real.name] }
+  const follows = ({ bytes }: typeof real) =>
+    [withCosigners, logsOnly, named].map(
+      (policy) => laterNodesProof(bytes, null, { origin: real.origin, policy }) !== null,
+    )
+  t.strictSame(follows(invented), [false, false, false])
+  t.strictSame(follows(real), [true, false, true])
+})
+
+await t.test('the proof has nothing that people wrote in a change', async (t) => {
+  const cluster = new ReceiptHarness()
+  cluster.tick(minute)
+  const added = { '/sys/nodes/node-4': json(nodeAt('node-4', 7104, { role: 'learner' })) }
+  const receipt = await cluster.receiptBytes(cluster.activated(added, { title: 'Canary' }))
+  const hasTitle = (bytes: Uint8Array): boolean =>
+    [...new TextDecoder().decode(bytes).matchAll(/[\w+/]+/g)].some(
+      ([one]) => one.includes('Canary') || Buffer.from(one, 'base64').includes('Canary'),
+    )
+  t.equal((await proofOf(cluster)).handovers.length, 1)
+  t.strictSame([receipt, await cluster.nodesProof()].map(hasTitle), [true, false])
 })

@@ -7,6 +7,7 @@ import {
   looksLikeDivergence,
   type DivergenceReport,
 } from '../../../../src/tasks/verify-log/verify-file.js'
+import { trustInGenesis } from '../../../../src/tasks/verify-log/index.js'
 import { MultisetDigest, recordHash } from '../../../../src/core/state-machine/index.js'
 import { Diverged, type Divergence } from '../../../../src/server/node/certification/divergence.js'
 import { encodeCanonical, fromBase64, type Json } from '../../../../src/core/signing/index.js'
@@ -74,6 +75,8 @@ for (const role of ['follower', 'leader'] as const) {
       node: id,
       findings: [{ verdict: 'valid' }, {}],
     })
+    t.match(divergence.nodes, 'countersign.nodes.v1')
+    t.equal(verdictFor(cluster, { ...divergence, nodes: null }).verdict, verdict, 'as 0.6 wrote it')
     const swapped = { ...divergence, own: divergence.cluster }
     t.equal(
       verdictFor(cluster, swapped).verdict,
@@ -166,5 +169,6 @@ function isCertified(cluster: InProcessCluster): boolean {
 function verdictFor({ genesis }: InProcessCluster, divergence: Divergence): DivergenceReport {
   const file = Buffer.from(JSON.stringify(divergence, null, 2))
   t.ok(looksLikeDivergence(file))
-  return checkDivergence(file, encodeCanonical(genesis as unknown as Json))
+  const bytes = encodeCanonical(genesis as unknown as Json)
+  return checkDivergence(file, bytes, trustInGenesis(bytes))
 }

@@ -36,17 +36,20 @@ await t.test('it is told of the new nodes, and cosigns', async (t) => {
   t.match(asking.facts, { cosigned: { size: certified?.size }, problem: null })
 })
 
-await t.test('it learns nothing from a proof with a step left out', async (t) => {
-  const { link } = await realWitness(t, founders)
-  const proof = JSON.parse(new TextDecoder().decode(await harness.nodesProof())) as {
-    members: unknown[]
-  }
-  proof.members.shift()
-  const nodesProof = () => Promise.resolve(Buffer.from(JSON.stringify(proof)))
-  const asking = new WitnessClients(t, { ...node, nodesProof }, [link])
-  await asking.pass(200)
-  t.match(asking.facts, { cosigned: null, problem: /knows none of the log keys/ })
-})
+await t.test(
+  'it learns nothing from a proof that begins with nodes that it does not know',
+  async (t) => {
+    const { link } = await realWitness(t, founders)
+    const proof = JSON.parse(new TextDecoder().decode(await harness.nodesProof())) as {
+      handovers: unknown[]
+    }
+    proof.handovers.splice(0, 3)
+    const nodesProof = () => Promise.resolve(Buffer.from(JSON.stringify(proof)))
+    const asking = new WitnessClients(t, { ...node, nodesProof }, [link])
+    await asking.pass(200)
+    t.match(asking.facts, { cosigned: null, problem: /knows none of the log keys/ })
+  },
+)
 
 await t.test('another kind of witness is not shown the proof', async (t) => {
   const asked: string[] = []
