@@ -307,7 +307,8 @@ export { pathsAlong, pathsNamedBy, Readership } from './readership.js'
 export { replacedAt, replacedBy, replacesPath } from './replaced-change.js'
 export { removedBy, whoLosesRights } from './rules/lost-rights.js'
 export { standingWrittenBy } from './documents/standing.js'
-export type { AllowedValues, ArtifactForm, StandingApproval } from './documents/types.js'
+export type { AllowedValues, ArtifactForm, FlagSteps, StandingApproval } from './documents/types.js'
+export { isStepOn, shareRuleOf, withShare } from './rules/flag-steps.js'
 export {
   allowsValue,
   checkCovered,
@@ -318,6 +319,8 @@ export {
   quorumOfForm,
   sharesPath,
   spelledValues,
+  stepsFor,
+  stepsIn,
 } from './rules/standing.js'
 export { isStandingPath, standingPathOf, standingPrefix } from './standing-path.js'
 export { usualPromotionOf } from './usual-promotion.js'

@@ -171,8 +171,12 @@ export const limits = {
   standingApprovalsMax: 256,
   /** Paths in all alternatives or forms of a standing approval. */
   standingPathsMax: 64,
-  /** Values that a standing approval lists for one path. */
+  /** Values or percentages that a standing approval lists for one path. */
   listedValuesMax: 32,
+  /** The name of the variant in the steps of a flag. Unlisted. */
+  variantBytesMax: 128,
+  /** Pre-approved changes of a flag in a row, none of which is a step. Exceeded: a step gets `NOT_COVERED` until an ordinary change writes the flag. */
+  choicesUnderStepMax: 200,
   /** The prefix of a form. Unlisted. */
   formPrefixBytesMax: 400,
   /** `perDay` of a standing approval. */

@@ -47,6 +47,7 @@ import { changesGovernance } from './state/config-tree.js'
 import { activationRowId, takenRowId, type ChangeRow } from './state/records.js'
 import { findPassedRestrictions } from './readers/widenings.js'
 import { standingWrittenBy } from '../approval/documents/standing.js'
+import { endSwitchesOfDeleted } from './standing/deleted-flags.js'
 import { countUse } from './standing/in-force.js'
 import { markExtended, planEnd, findTemporaryUnder } from './temporary/begin.js'
 import { findExtended } from './temporary/extension.js'
@@ -296,6 +297,7 @@ function propagateWrites(context: ApplyContext, written: WriteScope, ops: readon
   requireKnownLevel(context.state.governance.featureLevel)
   recheckOpenChanges(context, written)
   outdateChecks(context, written.changeId, written.paths)
+  endSwitchesOfDeleted(context, written.changeId, ops)
 }
 
 /** Stores the rules for receipts, because the policies may change later. */

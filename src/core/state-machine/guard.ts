@@ -89,7 +89,7 @@ function useObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   if (body.standing === undefined) return null
   if (!change.isChoice && isChoice(context.state, body))
     return notCovered(body.standing, 'has no forms any more')
-  return checkUse(context, body, context.reader.binding(change))
+  return checkUse(context, body, context.reader.binding(change), () => context.reader.parts(change))
 }
 
 export function allObstacles(context: ReadContext, change: ChangeRow): readonly Refusal[] {

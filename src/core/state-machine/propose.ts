@@ -46,6 +46,7 @@ import { inOwnSlice } from './state/large-change.js'
 import { dayMs, dayOf, revisionRowId, type Accepted, type ChangeRow } from './state/records.js'
 import { activateNow } from './activation.js'
 import { checkStandingApproval } from './standing/reach.js'
+import { stepBaseOf } from './standing/steps.js'
 import { checkUse, isChoice, checkNotIdle } from './standing/use.js'
 import type { Parts } from './state/config-tree.js'
 import { checkTemporary, checkKeepsChoiceWhole } from './temporary/begin.js'
@@ -72,7 +73,7 @@ export function propose(
     checkDependencies(context, body) ??
     checkEpoch(context, body) ??
     checkBase(context, body) ??
-    checkUse(context, body, binding) ??
+    checkUse(context, body, binding, () => admitted.parts) ??
     (findExtended(state, body) ? null : checkDeletions(context, body)) ??
     inOwnSlice(context.state, 'target', body.ops, () =>
       checkTarget(context, body, admitted.parts),
@@ -131,6 +132,7 @@ function choose(
   const row: ChangeRow = {
     ...proposed,
     isChoice: true,
+    ...stepBaseOf(context.state, body),
     approvedIndex: context.index,
     approvedAt: context.state.logTime,
   }

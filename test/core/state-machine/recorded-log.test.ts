@@ -46,6 +46,7 @@ import { applyLine, bytesOf, genesisOf, linesOf, replayed, textOf } from './reco
 import { recordFoundedWithLogin, recordLogin } from './record-login-at-18.js'
 import { recordLevelEighteen, recordPrivateAtEighteen } from './record-level-18.js'
 import { recordStandbys } from './record-standbys-at-19.js'
+import { recordSteps } from './record-steps-at-19.js'
 import { recordReporters } from './record-reporters-at-19.js'
 import { recordLevelSeventeen } from './record-level-17.js'
 import { recordFoundedAtSeventeen } from './record-founded-at-17.js'
@@ -103,6 +104,7 @@ const logs = {
   'imports-at-19': recordImports,
   'reporters-at-19': recordReporters,
   'standbys-at-19': recordStandbys,
+  'steps-at-19': recordSteps,
 } as const
 
 for (const [name, record] of Object.entries(logs)) {

@@ -177,6 +177,10 @@ export const features = {
   wholeImports: 19,
   /** Every learner is a standby, and the autopilot's list only says which come first. */
   unlistedStandbys: 19,
+  /** A standing approval can name shares of a flag, and holds no copy of it. */
+  flagSteps: 19,
+  /** The deletion of a flag ends its switches, and a switch does not pause the rollout that creates the flag. */
+  flagSwitches: 19,
 } as const
 
 type Feature = keyof typeof features

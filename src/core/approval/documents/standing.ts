@@ -3,7 +3,7 @@ import type { Refusal } from '../../../base/errors.js'
 import { formText } from '../../../base/refusals/approval-texts.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import { asJson, type Json } from '../../signing/json.js'
-import { features } from '../bodies/features.js'
+import { features, hasFeature } from '../bodies/features.js'
 import { lifetime } from '../bodies/routine.js'
 import { deploymentsPrefix } from '../deployment-path.js'
 import { isSystemPath, path } from '../forms/path.js'
@@ -32,7 +32,13 @@ import { isPlaceholder } from '../placeholders.js'
 import { isStandingPath, standingPathOf, standingPrefix } from '../standing-path.js'
 import type { Op, Path } from '../types.js'
 import type { DocumentKind } from './document-kind.js'
-import type { ArtifactForm, ListedValues, NumberRange, StandingApproval } from './types.js'
+import type {
+  ArtifactForm,
+  FlagSteps,
+  ListedValues,
+  NumberRange,
+  StandingApproval,
+} from './types.js'
 
 const ordinaryPath: Check = (value, at) =>
   path(value, at) ??
@@ -87,6 +93,23 @@ const allowed = choose(
   'must have values, or min and max',
 )
 
+const percent: Check = (value, at) =>
+  typeof value === 'number' && value >= 0 && value <= 100
+    ? null
+    : invalid(at, 'must be a number from 0 to 100')
+
+const steps = object<FlagSteps>({
+  path: required(settingPath),
+  variant: required(text(limits.variantBytesMax)),
+  percents: required(uniqueListOf(percent, canonicalText, { min: 1, max: limits.listedValuesMax })),
+})
+
+const allowedOrSteps = choose(
+  { allowed, steps },
+  (json) => (Object.hasOwn(json, 'percents') ? 'steps' : 'allowed'),
+  'must have values, percents, or min and max',
+)
+
 const form = object<ArtifactForm>({
   path: required(ordinaryPath),
   prefix: required(text(limits.formPrefixBytesMax)),
@@ -95,35 +118,42 @@ const form = object<ArtifactForm>({
 const names = setOfStrings(id, { max: limits.namesMax })
 const count = { min: 1, max: limits.standingPathsMax }
 
-const standing = object<StandingApproval>(
-  {
-    people: required(names),
-    groups: required(names),
-    until: required(integer()),
-    perDay: required(integer({ min: 1, max: limits.usesPerDayMax })),
-    stages: required(oneOf('required', 'none')),
-    lasts: optional(lifetime),
-    choices: optional(listOf(setOf(allowed, by('path'), count), count)),
-    forms: optional(listOf(form, count)),
-  },
-  ({ people, groups, stages, choices, forms }, at) => {
-    if (people.length + groups.length === 0) return invalid(at, 'must name people or groups')
-    if ((choices === undefined) === (forms === undefined)) {
-      return invalid(at, 'must have either choices or forms')
-    }
-    if ((choices?.flat().length ?? 0) > count.max) {
-      return invalid(at, `must have at most ${count.max} paths in all its choices`)
-    }
-    if (forms === undefined || (groups.length === 0 && stages === 'required')) return null
-    return invalid(at, 'has forms, so it must name no group, and must require stages')
-  },
-)
+const standingWith = (item: Check): Check =>
+  object<StandingApproval>(
+    {
+      people: required(names),
+      groups: required(names),
+      until: required(integer()),
+      perDay: required(integer({ min: 1, max: limits.usesPerDayMax })),
+      stages: required(oneOf('required', 'none')),
+      lasts: optional(lifetime),
+      choices: optional(listOf(setOf(item, by('path'), count), count)),
+      forms: optional(listOf(form, count)),
+    },
+    ({ people, groups, stages, choices, forms }, at) => {
+      if (people.length + groups.length === 0) return invalid(at, 'must name people or groups')
+      if ((choices === undefined) === (forms === undefined)) {
+        return invalid(at, 'must have either choices or forms')
+      }
+      if ((choices?.flat().length ?? 0) > count.max) {
+        return invalid(at, `must have at most ${count.max} paths in all its choices`)
+      }
+      if (choices?.some((choice) => choice.length > 1 && choice.some((one) => 'percents' in one))) {
+        return invalid(at, 'must have the steps of a flag in a choice of their own')
+      }
+      if (forms === undefined || (groups.length === 0 && stages === 'required')) return null
+      return invalid(at, 'has forms, so it must name no group, and must require stages')
+    },
+  )
+
+const standing = standingWith(allowedOrSteps)
+const standingWithoutSteps = standingWith(allowed)
 
 export const standingRow: DocumentKind<StandingApproval | 'deleted'> = {
   path: standingPrefix,
   change: 'policy',
   level: features.standingApprovals,
-  check: () => standing,
+  check: (level) => (hasFeature(level, 'flagSteps') ? standing : standingWithoutSteps),
   mayDelete: true,
   mayFollow: (after, name, input) =>
     after === 'deleted' ? null : checkNames(after, input.after, standingPathOf(name)),

@@ -397,7 +397,7 @@ export interface StandingApproval {
   readonly forms?: readonly ArtifactForm[]
 }
 
-export type AllowedValues = ListedValues | NumberRange
+export type AllowedValues = ListedValues | NumberRange | FlagSteps
 
 export interface ListedValues {
   readonly path: Path
@@ -410,6 +410,13 @@ export interface NumberRange {
   readonly max: number
   /** `text`: whole numbers as strings, as an environment file has them. */
   readonly type: 'integer' | 'number' | 'text'
+}
+
+/** The shares of users that may get a variant of a flag (feature level 19). It is the only item of its choice. */
+export interface FlagSteps {
+  readonly path: Path
+  readonly variant: string
+  readonly percents: readonly number[]
 }
 
 /** For a setting, `prefix` precedes a tag or a digest. For a deployment target, it is the repository. */

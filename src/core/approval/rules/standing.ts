@@ -8,6 +8,7 @@ import type {
   AllowedValues,
   ArtifactForm,
   EffectiveRule,
+  FlagSteps,
   StandingApproval,
 } from '../documents/types.js'
 import { durationMs } from '../forms/duration.js'
@@ -20,13 +21,17 @@ import type { Id, Op, Path, ProposeBody, Tier } from '../types.js'
 import { Effect, findMembers, type PoliciesAtLevel } from './effect.js'
 import { listRequiredApprovals, type ApprovalMinimum, type Quorum } from './quorum.js'
 
-/** Checks all that follows from the signed use and the documents. Time, suspension and the quorum are the caller's. */
+/**
+ * Checks all that follows from the signed use and the documents. Time, suspension and the quorum are the caller's. So is
+ * the value of a step, because that depends on the flag.
+ */
 export function checkCovered(
   approval: StandingApproval,
   use: ProposeBody,
   governed: Pick<Governed, 'person' | 'group'>,
+  { isStep }: { readonly isStep: boolean },
 ): Refusal | null {
-  const why = whyNotCovered(approval, use, governed)
+  const why = whyNotCovered(approval, use, governed, isStep)
   return why === null ? null : notCovered(use.standing ?? '', why)
 }
 
@@ -38,10 +43,12 @@ function whyNotCovered(
   approval: StandingApproval,
   use: ProposeBody,
   governed: Pick<Governed, 'person' | 'group'>,
+  isStep: boolean,
 ): string | null {
   const { lasts, forms } = approval
   if (!mayUse(approval, use.person, governed)) return `does not name ${use.person}`
-  if (!coversOps(approval, use.ops)) return 'does not cover these values at exactly these paths'
+  if (!isStep && !coversOps(approval, use.ops))
+    return 'does not cover these values at exactly these paths'
   if (
     lasts !== undefined &&
     (use.lasts === undefined || durationMs(use.lasts) > durationMs(lasts))
@@ -69,7 +76,7 @@ export function mayUse(
   return isNamed && forms === undefined
 }
 
-/** The ops are sorted by path. They must be one whole choice, or each fit a form. */
+/** The ops are sorted by path. They must be one whole choice, or each fit a form. Steps do not count. */
 export function coversOps({ choices = [], forms }: StandingApproval, ops: readonly Op[]): boolean {
   if (forms !== undefined) return ops.every((op) => forms.some((form) => fitsForm(form, op)))
   const isChosen = (allowed: AllowedValues, at: number): boolean => {
@@ -79,7 +86,19 @@ export function coversOps({ choices = [], forms }: StandingApproval, ops: readon
   return choices.some((choice) => choice.length === ops.length && choice.every(isChosen))
 }
 
+/** Returns the steps that these ops would have to be one of, because nothing else covers them. */
+export function stepsFor(approval: StandingApproval, ops: readonly Op[]): readonly FlagSteps[] {
+  const [op, other] = ops
+  if (op?.action !== 'put' || other !== undefined) return []
+  const steps = stepsIn(approval).filter(({ path }) => path === op.path)
+  return steps.length === 0 || coversOps(approval, ops) ? [] : steps
+}
+
+export const stepsIn = ({ choices = [] }: StandingApproval): readonly FlagSteps[] =>
+  choices.flat().filter((one) => 'percents' in one)
+
 export function allowsValue(allowed: AllowedValues, value: Json): boolean {
+  if ('percents' in allowed) return false
   if ('values' in allowed)
     return allowed.values.map((one) => canonicalText(one)).includes(canonicalText(value))
   const { min, max, type } = allowed
@@ -88,8 +107,9 @@ export function allowsValue(allowed: AllowedValues, value: Json): boolean {
   return (type === 'number' || Number.isSafeInteger(number)) && min <= number && number <= max
 }
 
-/** Returns the listed values, or the two ends of a range. */
+/** Returns the listed values, or the two ends of a range. Steps spell out none. */
 export function spelledValues(allowed: AllowedValues): readonly Json[] {
+  if ('percents' in allowed) return []
   if ('values' in allowed) return allowed.values
   const ends = [allowed.min, allowed.max]
   return allowed.type === 'text' ? ends.map(String) : ends
@@ -118,6 +138,13 @@ export function pathsOfStanding({ choices = [], forms = [] }: StandingApproval):
   return [...new Set(paths)].sort(compareCodeUnits)
 }
 
+/** Returns the paths of its choices that hold a flag, or a part of one. */
+export function flagPathsOf(approval: StandingApproval): readonly Path[] {
+  const stepped = new Set(stepsIn(approval).map(({ path }) => path))
+  const paths = approval.choices === undefined ? [] : pathsOfStanding(approval)
+  return paths.filter((path) => path.includes('/flags/') || stepped.has(path))
+}
+
 /** Reports whether uses can write one of these paths, which are sorted. */
 export function sharesPath(
   { choices = [], forms = [] }: StandingApproval,
@@ -135,8 +162,10 @@ export function effectOfStanding(approval: StandingApproval, governed: PoliciesA
   const allowed = approval.choices?.flat() ?? []
   return new Effect(pathsOfStanding(approval), governed, (path) =>
     allowed
-      .flatMap((one) => (one.path === path ? spelledValues(one) : []))
-      .map((value) => findMembers({ value })),
+      .filter((one) => one.path === path)
+      .flatMap((one) =>
+        'percents' in one ? 'unknown' : spelledValues(one).map((value) => findMembers({ value })),
+      ),
   )
 }
 

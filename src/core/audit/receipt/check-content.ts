@@ -85,7 +85,7 @@ export function checkContent(
 }
 
 /** Decodes the values that ops name only by digest. Returns null if a part is malformed or unused. */
-function decodeDetachedValues(
+export function decodeDetachedValues(
   ops: readonly Op[],
   parts: readonly Uint8Array[],
 ): ReadonlyMap<Hex32, Json> | null {

@@ -7,18 +7,28 @@ import { decodeBody } from '../../approval/bodies/decode-body.js'
 import { featureLevelMax, predates } from '../../approval/bodies/features.js'
 import type { EffectiveRule, Genesis } from '../../approval/documents/types.js'
 import { epochPath, isInDrill } from '../../approval/recovery.js'
-import type { Hex16, Id, Ms, Op } from '../../approval/types.js'
+import type { Hex16, Id, Ms, Op, Path } from '../../approval/types.js'
 import { caches, type Cache } from '../../../base/caches.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
 import { detachedDigest, messageDigest } from '../../signing/envelope.js'
 import { sha256OfText } from '../../signing/hash.js'
 import type { Cluster, Trust } from './check-cluster.js'
-import { grantedPaths, type ProvenContent, type ProvenRollback } from './check-content.js'
+import {
+  decodeDetachedValues,
+  grantedPaths,
+  type ProvenContent,
+  type ProvenRollback,
+} from './check-content.js'
 import { decodeRules } from './check-people.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { proveApproved, proveRatified, type Proposal } from './lineage-quorum.js'
-import { proveLoggedUse } from './lineage-standing.js'
-import { LineageState, Unproven, type SignedStanding } from './lineage-state.js'
+import { isProvenStep, proveLoggedUse } from './lineage-standing.js'
+import {
+  LineageState,
+  Unproven,
+  type DetachedValues,
+  type SignedStanding,
+} from './lineage-state.js'
 import { emptyLineage, ruleNameOf, stepJson, type ChangeStep, type LineageStep } from './lineage.js'
 import type { Receipt } from './receipt.js'
 
@@ -192,12 +202,30 @@ function applyChange(
 ): { readonly rules: readonly EffectiveRule[]; readonly standing: SignedStanding | undefined } {
   const { body } = proposal
   const standing = body.standing === undefined ? undefined : state.requireStanding(body.standing)
-  const authority = { governed: state.governed, minimum: genesis.floor, isVerified, standing }
+  const values = openValues(body, step)
+  const isStep = standing !== undefined && isProvenStep(state, standing, body, values)
+  const authority = {
+    governed: state.governed,
+    minimum: genesis.floor,
+    isVerified,
+    standing,
+    isStep,
+  }
   const { rules, ...approved } = proveApproved(proposal, step, authority)
   // A rollback must not introduce new values, not even through its own rollback plan.
   const mayPlan = body.kind !== 'rollback' || body.rollback?.ops === undefined
-  state.applyChange(body, approved, mayPlan ? grantedPaths(rules, body, genesis) : new Set())
+  const granted = mayPlan ? grantedPaths(rules, body, genesis) : new Set<Path>()
+  state.applyChange(body, approved, { granted, values })
   return { rules, standing }
+}
+
+function openValues(
+  { ops, rollback }: Proposal['body'],
+  { parts = [] }: ChangeStep,
+): DetachedValues {
+  const values = decodeDetachedValues([...ops, ...(rollback?.ops ?? [])], parts)
+  if (values === null) throw new Unproven('a detached part does not belong to the change')
+  return values
 }
 
 function expectProposal({ revision }: ChangeStep, cluster: Cluster): Proposal {

@@ -166,13 +166,15 @@ function expectStep(json: Json): LineageStep {
   }
   const hasRisk = Object.hasOwn(given, 'risk')
   const reached = optionalReached(given)
-  const more = [...(hasRisk ? ['risk'] : []), ...Object.keys(reached)]
+  const parts = given['parts'] === undefined ? {} : { parts: expectBase64List(given['parts'], at) }
+  const more = [...(hasRisk ? ['risk'] : []), ...Object.keys({ ...reached, ...parts })]
   const of = expectFields(json, at, ['revision', 'approvals', ...more])
   return {
     revision: expectEnvelope(of('revision'), at),
     approvals: expectEnvelopes(of('approvals'), at),
     risk: hasRisk ? expectEnvelope(of('risk'), at) : null,
     ...reached,
+    ...parts,
   }
 }
 

@@ -43,6 +43,8 @@ export interface Authority {
   readonly isVerified: boolean
   /** The standing approval that the change uses. */
   readonly standing?: SignedStanding | undefined
+  /** True if it is proven to write a step of that standing approval. */
+  readonly isStep?: boolean
 }
 
 /** Checks the author and the approvals, and returns them with the rules that apply. Throws {@link Unproven}. */
@@ -52,14 +54,14 @@ export function proveApproved(
   authority: Authority,
 ): Approved & { readonly rules: readonly EffectiveRule[] } {
   const { body } = proposal
-  const { governed, minimum, standing } = authority
+  const { governed, minimum, standing, isStep = false } = authority
   const paths = body.ops.map(({ path }) => path)
   checkKindFitsPaths(body)
   checkSigner(revision, body.person, authority)
   const author = governed.person(body.person)
   if (author?.status !== 'active') throw new Unproven(`${body.person} is not an active person`)
   const rules = findBindingRules(body, governed, reached)
-  if (standing !== undefined) proveCovered(standing, body, { rules, governed, minimum })
+  if (standing !== undefined) proveCovered(standing, body, { rules, governed, minimum, isStep })
   const checkAuthor = standing === undefined ? checkAuthorByRules : checkAuthorOfUse
   // Nodes hold the anomaly detectors' keys. If a detector could be the author, nodes could forge that role.
   const refused = checkAuthor({

@@ -8,29 +8,52 @@ import { isKeyAdmitted, whyNotEntitled } from '../../approval/rules/approvals.js
 import { checkOpened } from '../../approval/rules/author.js'
 import { Effect } from '../../approval/rules/effect.js'
 import { rulesDigest } from '../../approval/rules/effective.js'
+import { isStepOn } from '../../approval/rules/flag-steps.js'
 import { evaluateQuorum } from '../../approval/rules/quorum.js'
 import {
   checkCovered,
   checkFormsAllowed,
   minimumForStanding,
+  stepsFor,
 } from '../../approval/rules/standing.js'
 import type { ProposeBody } from '../../approval/types.js'
 import type { ActivationFacts } from '../frozen/activation-leaf.js'
-import { Unproven, type SignedStanding } from './lineage-state.js'
+import {
+  openedValue,
+  Unproven,
+  type DetachedValues,
+  type LineageState,
+  type SignedStanding,
+} from './lineage-state.js'
 
 interface UseInput {
   readonly rules: readonly EffectiveRule[]
   readonly governed: Governed
   readonly minimum: Genesis['floor']
+  readonly isStep: boolean
+}
+
+/** Reports whether the use writes a listed share of a flag that people have approved. Which is the latest, the nodes say. */
+export function isProvenStep(
+  state: LineageState,
+  { document }: SignedStanding,
+  { ops }: ProposeBody,
+  values: DetachedValues,
+): boolean {
+  const value = ops[0] && openedValue(ops[0], values)
+  if (value === undefined) return false
+  return stepsFor(document, ops).some((steps) =>
+    [undefined, ...state.basesAt(steps.path)].some((base) => isStepOn(steps, base, value)),
+  )
 }
 
 /** Checks all but the approval that a form needs. Throws {@link Unproven}. */
 export function proveCovered(standing: SignedStanding, use: ProposeBody, input: UseInput): void {
-  const { rules, governed, minimum } = input
+  const { rules, governed, minimum, isStep } = input
   const { name, document } = standing
   const paths = use.ops.map(({ path }) => path)
   const refused =
-    checkCovered(document, use, governed) ??
+    checkCovered(document, use, governed, { isStep }) ??
     checkOpened(rules, paths) ??
     (document.forms === undefined ? null : checkFormsAllowed(name, minimum, new Effect(paths)))
   if (refused !== null) throw new Unproven(refused.message.replace(/\.$/, ''))

@@ -6,7 +6,16 @@ import type { Genesis, StandingApproval } from '../../approval/documents/types.j
 import { genesisDocuments } from '../../approval/genesis.js'
 import { governedBy, type Governed } from '../../approval/governed.js'
 import { isStandingPath, standingPrefix } from '../../approval/standing-path.js'
-import type { DecisionBody, Hex16, Id, Op, Path, ProposeBody, Tier } from '../../approval/types.js'
+import type {
+  DecisionBody,
+  Hex16,
+  Hex32,
+  Id,
+  Op,
+  Path,
+  ProposeBody,
+  Tier,
+} from '../../approval/types.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
 import { isGoverning, type RollbackStep } from './lineage.js'
@@ -24,6 +33,15 @@ export interface SignedStanding extends Approved {
   readonly name: Id
   readonly changeId: Hex16
   readonly document: StandingApproval
+}
+
+/** The detached values that a receipt has of one change, by digest. */
+export type DetachedValues = ReadonlyMap<Hex32, Json>
+
+/** Returns undefined for a deletion, a secret, and a detached value that the receipt does not have. */
+export function openedValue(op: Op, values: DetachedValues): Json | undefined {
+  if ('value' in op) return op.value
+  return 'detached' in op ? values.get(op.detached.digest) : undefined
 }
 
 interface AppliedChange {
@@ -46,6 +64,8 @@ interface Added {
   readonly states: Map<Path, PathState>
   /** The ops that people have signed, by path. */
   readonly signed: Map<Path, readonly Op[]>
+  /** The values that a step of a flag can be made from, by path. No pre-approved change has written them. */
+  readonly bases: Map<Path, readonly Json[]>
   readonly changes: Map<Hex16, AppliedChange>
   readonly standing: Map<Id, SignedStanding>
   /** The names of the standing approvals that steps have used. */
@@ -61,6 +81,7 @@ export class LineageState {
     const added: Added = {
       states: new Map(),
       signed: new Map(),
+      bases: new Map(),
       changes: new Map(),
       standing: new Map(),
       used: new Set(),
@@ -90,10 +111,11 @@ export class LineageState {
   }
 
   copy(): LineageState {
-    const { states, signed, changes, standing, used } = this.#added
+    const { states, signed, bases, changes, standing, used } = this.#added
     return new LineageState(this.#genesis, this.#governed, {
       states: new Map(states),
       signed: new Map(signed),
+      bases: new Map(bases),
       changes: new Map(changes),
       standing: new Map(standing),
       used: new Set(used),
@@ -108,8 +130,16 @@ export class LineageState {
     return value !== undefined && opText({ action: 'put', path: op.path, value }) === text
   }
 
+  basesAt(path: Path): readonly Json[] {
+    return this.#added.bases.get(path) ?? []
+  }
+
   /** Applies an approved change. `granted` has the paths whose rollback its rules allow. Throws {@link Unproven}. */
-  applyChange(body: ProposeBody, approved: Approved, granted: ReadonlySet<Path>): void {
+  applyChange(
+    body: ProposeBody,
+    approved: Approved,
+    { granted, values }: { readonly granted: ReadonlySet<Path>; readonly values: DetachedValues },
+  ): void {
     const { changeId, ops, base, rollback } = body
     const { states, changes } = this.#added
     if (changes.has(changeId)) throw new Unproven('the change is there twice')
@@ -138,7 +168,11 @@ export class LineageState {
     this.#write(governing)
     const isCovered = ({ path }: Op): boolean => granted.has(path)
     const plan = rollback?.ops?.filter(isCovered)
-    for (const op of [...ops, ...(plan ?? [])]) this.#noteSigned(op)
+    for (const op of [...ops, ...(plan ?? [])]) {
+      this.#noteSigned(op)
+      const value = body.standing === undefined ? openedValue(op, values) : undefined
+      if (value !== undefined) this.#added.bases.set(op.path, [...this.basesAt(op.path), value])
+    }
     const undo = new Map((plan ?? previous.filter(isCovered)).map((op) => [op.path, op]))
     changes.set(changeId, { isGranted: granted.size > 0, isTemporary, undo })
     this.#noteStanding(body, approved)

@@ -4,6 +4,7 @@
  */
 import type { EffectiveRule } from '../../approval/documents/types.js'
 import type { Hex16, Hex32, Path } from '../../approval/types.js'
+import { toBase64 } from '../../signing/base64.js'
 import { envelopeToJson, type Envelope } from '../../signing/envelope.js'
 import type { JsonObject } from '../../signing/json.js'
 
@@ -14,6 +15,8 @@ export interface ChangeStep {
   readonly risk: Envelope | null
   /** The names of the rules that bound the change although they match none of its paths. */
   readonly reached?: readonly string[]
+  /** The detached values that are needed to check a step of a flag: its own, or those of its base. */
+  readonly parts?: readonly Uint8Array[]
 }
 
 /** Says that an earlier step was rolled back at these paths, as approved in advance. */
@@ -56,6 +59,7 @@ export function stepJson(step: LineageStep): JsonObject {
     approvals: step.approvals.map(envelopeToJson),
     ...(step.risk !== null && { risk: envelopeToJson(step.risk) }),
     ...(step.reached && { reached: step.reached }),
+    ...(step.parts && { parts: step.parts.map(toBase64) }),
   }
 }
 

@@ -21,10 +21,17 @@ import { compareCodeUnits } from '../../signing/json.js'
 import { decodeParts, decodeStoredRevision, type ReadContext } from '../apply-context.js'
 import { isRollingOut, isUnderReview } from '../state/change-index.js'
 import type { Parts } from '../state/config-tree.js'
-import type { ChangeRow, RevisionRow } from '../state/records.js'
+import type { ChangeRow, RevisionRow, WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { checkNothingNeeded, checkRedactable, checkRestoresNoRedacted } from './redactions.js'
-import { findSplits, isSplitByUndoing, layoutsIn, type Split, isUnderChoices } from './splits.js'
+import {
+  findSplits,
+  isSplitByUndoing,
+  isWriteSplit,
+  layoutsIn,
+  type Split,
+  isUnderChoices,
+} from './splits.js'
 
 /** Runs at proposal and before activation. `digest` is that of the revision. */
 export function checkReaders(
@@ -148,6 +155,14 @@ export function checkRewriteUndoable(context: ReadContext, change: ChangeRow): R
   const what = isUnderChoices(context.state, change) ? 'is overwritten' : 'altered no value'
   const message = `The change ${what}, and its rollback would show paths that some of its readers may not read.`
   return refusal('NO_GRANT', message, { changeId: change.changeId })
+}
+
+/** A write beneath choices holds up no restriction and no redaction, so its change may be hidden by now. */
+export function isHiddenFromReaders(context: ReadContext, write: WriteRow): boolean {
+  const { readers } = context.state.governance
+  if (readers.size === 0) return false
+  const redactions = new Readership([...readers.values()].filter(isRedaction), [])
+  return [readershipOf(context.state), redactions].some((one) => isWriteSplit(context, write, one))
 }
 
 const foldersNamedMax = 8

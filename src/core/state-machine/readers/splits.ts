@@ -1,6 +1,7 @@
 /**
  * Finds the changes that are *split*: somebody may read a value that is still needed, but not all that its receipt
- * shows. After a rollback, a receipt also shows the changes that approved the restored values.
+ * shows. After a rollback, a receipt also shows the changes that approved the restored values. That of
+ * a flag's step shows the change that approved its rules.
  */
 import { featureLevelPath, predates } from '../../approval/bodies/features.js'
 import { isSystemPath } from '../../approval/forms/path.js'
@@ -18,7 +19,12 @@ import { compareCodeUnits, type Json } from '../../signing/json.js'
 import { decodeStoredRevision, type ReadContext } from '../apply-context.js'
 import type { Activation } from '../events.js'
 import { grantInForce } from '../rollback/grant.js'
-import { stillRestsOn, findTemporaryBefore, isOnlyChosenSince } from '../rollback/rests-on.js'
+import {
+  findBaseChange,
+  stillRestsOn,
+  findTemporaryBefore,
+  isOnlyChosenSince,
+} from '../rollback/rests-on.js'
 import { isRollingOut, isUnderReview, isTemporary } from '../state/change-index.js'
 import {
   revisionOutside,
@@ -33,6 +39,7 @@ import {
   indexOfActivationRowId,
   writeRowId,
   type ChangeRow,
+  type WriteRow,
 } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { isRepeated, signerBefore } from './rewrites.js'
@@ -126,6 +133,19 @@ export function isRollbackSplit(
 ): boolean {
   const finder = new HarmFinder(context, new Readership([], []), readership)
   return atOnce(finder.harmsOf(change)).ifUndone.writes.length > 0
+}
+
+/** Reports whether some readers of this write could not verify a receipt that shows its change. */
+export function isWriteSplit(
+  context: ReadContext,
+  write: WriteRow,
+  readership: Readership,
+): boolean {
+  const { state } = context
+  const activation = state.activationOf(state.changes.get(write.changeId))
+  if (activation === undefined || readership.documents.length === 0) return false
+  const finder = new HarmFinder(context, new Readership([], []), readership)
+  return atOnce(finder.harmTo([write], [activation])).writes.length > 0
 }
 
 export function isUnderChoices(state: State, change: ChangeRow): boolean {
@@ -262,13 +282,13 @@ class HarmFinder {
     const sources = mayRestore ? yield* this.#sourcesOf(change, written) : []
     const back = state.activations.get(change.takenBack ?? '')
     if (back?.changeId === change.changeId) {
-      const now = yield* this.#harmTo([...written, ...back.written], [activation, ...sources])
+      const now = yield* this.harmTo([...written, ...back.written], [activation, ...sources])
       return { now, ifUndone: noHarm }
     }
-    const now = yield* this.#harmTo(written, [activation])
+    const now = yield* this.harmTo(written, [activation])
     if (sources.length === 0) return { now, ifUndone: now }
     const restored = written.map((write) => ({ ...write, modRevision: write.previousModRevision }))
-    return { now, ifUndone: yield* this.#harmTo(restored, [activation, ...sources]) }
+    return { now, ifUndone: yield* this.harmTo(restored, [activation, ...sources]) }
   }
 
   /** Returns the activations that approved what a rollback, a lapse or an end restores. */
@@ -292,8 +312,13 @@ class HarmFinder {
     return [...new Set(positions.flat())].flatMap((id) => state.activations.get(id) ?? [])
   }
 
-  *#harmTo(written: readonly Written[], showing: readonly Activation[]): Steps<Harm> {
+  *harmTo(written: readonly Written[], activations: readonly Activation[]): Steps<Harm> {
     const { state } = this.#context
+    const showing = activations.flatMap((one) => {
+      const step = one.standing === undefined ? undefined : state.changes.get(one.changeId)
+      const base = state.activationOf(findBaseChange(state, step))
+      return base === undefined ? [one] : [one, base]
+    })
     const was = yield* this.#shownByAll(showing, this.#before)
     const is = yield* this.#shownByAll(showing, this.#after)
     const hiddenFrom = (readers: PathReaders, shown: Shown): Path | undefined =>

@@ -19,7 +19,7 @@ import { freezeObstacle } from '../freezes.js'
 import { checkRewriteUndoable, checkSplitsNothing } from '../readers/same-readers.js'
 import { refuse, type Refused } from '../refused.js'
 import { isRollingOut, isTemporary } from '../state/change-index.js'
-import { lastWriter, type Write, contentAt, isSame } from '../state/config-tree.js'
+import { lastWriter, type Write } from '../state/config-tree.js'
 import { inOwnSlice, loadHistory } from '../state/large-change.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
@@ -33,6 +33,7 @@ import {
   isOnlyChosenSince,
   findTemporaryBefore,
   sparedPaths,
+  holdsValueOf,
 } from './rests-on.js'
 import { checkRestoresNoAccess } from './revocations.js'
 
@@ -161,9 +162,7 @@ function checkUntouched(
 
 /** Reports whether the path has what the activation wrote, or gets that again when the temporary changes over it end. */
 function hasOrRegains(state: State, activation: Activation, path: Path, below = Infinity): boolean {
-  const revision = state.writeIndex.revisionBefore(path, below) ?? 0
-  if (isSame(contentAt(state, path, revision), contentAt(state, path, activation.index)))
-    return true
+  if (holdsValueOf(state, activation, path, below)) return true
   const over = state.activationOf(findTemporaryBefore(state, path, below))
   return over !== undefined && hasOrRegains(state, activation, path, over.index)
 }

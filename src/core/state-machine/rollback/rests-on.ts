@@ -2,7 +2,8 @@
  * What a value rests on. A rollback brings an earlier value back, and must not give it more than it had: neither more
  * readers than its stages reached, nor more time than a temporary change or an unratified emergency has.
  */
-import { predates } from '../../approval/bodies/features.js'
+import { hasFeature, predates } from '../../approval/bodies/features.js'
+import { vitalPathOf } from '../../approval/rules/flag-steps.js'
 import type { Path, Hex16, Revision } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
 import { machineText, blockedText } from '../../../base/refusals/machine-texts.js'
@@ -243,6 +244,37 @@ function findHolderBefore(state: State, path: Path, index: Revision): ChangeRow 
   }
 }
 
+/** Reports whether no flag was there before this write. */
+export function createsFlag(
+  { entries }: State,
+  { path, modRevision, previousModRevision }: WriteRow,
+): boolean {
+  const { createRevision = modRevision } = entries.get(vitalPathOf(path)) ?? {}
+  return previousModRevision === 0 && createRevision === modRevision
+}
+
+/** Returns the change that signed the rules of a step. */
+export function findBaseChange(state: State, step: ChangeRow | undefined): ChangeRow | undefined {
+  if (step?.stepBase === undefined) return undefined
+  const base = state.writes.get(writeRowId(step.paths[0] ?? '', step.stepBase))
+  return base && state.changes.get(base.changeId)
+}
+
+/** Reports whether the path had, before this index, what the activation wrote there, or a step of that. */
+export function holdsValueOf(
+  state: State,
+  { index }: Activation,
+  path: Path,
+  below = Infinity,
+): boolean {
+  const revision = state.writeIndex.revisionBefore(path, below) ?? 0
+  if (isSame(contentAt(state, path, revision), contentAt(state, path, index))) return true
+  return (
+    hasFeature(state.governance, 'flagSteps') &&
+    findHolderBefore(state, path, below)?.stepBase === index
+  )
+}
+
 /**
  * Returns the paths that a rollback of the change leaves to later choices, so that it turns no switch back. It spares
  * neither the change's own value nor another use of its standing approval, or one person could protect a harmful value.
@@ -254,8 +286,7 @@ export function sparedPaths(state: State, change: ChangeRow): readonly Path[] {
   return change.paths.filter((path) => {
     if (stillRestsOn(state, activation, path) || !isOnlyChosenSince(state, activation, path))
       return false
-    if (isSame(state.entries.get(path)?.content, contentAt(state, path, activation.index)))
-      return false
+    if (holdsValueOf(state, activation, path)) return false
     const holder = findHolderBefore(state, path, Infinity)
     return holder?.isChoice === true && holder.standing !== change.standing
   })
@@ -269,7 +300,10 @@ export function findUndoneUnderChoice(
 ): ChangeRow | undefined {
   if (predates(state.governance, 'sparedChoices')) return undefined
   const over = state.changes.get(state.writes.get(writeRowId(path, index))?.changeId ?? '')
-  const under = over?.isChoice && findHolderBefore(state, path, index)
+  const holder = over?.isChoice && findHolderBefore(state, path, index)
+  // A step goes with the change whose rules it has.
+  const base = findBaseChange(state, holder)
+  const under = (base?.closed?.index ?? 0) < index ? holder : base
   if (under?.closed === undefined || under.closed.index < index) return undefined
   if (state.activationOf(under)?.grant?.stays.includes(path) === true) return undefined
   // Aborted rollouts and lapsed emergencies have rules of their own.

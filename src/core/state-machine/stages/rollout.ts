@@ -1,3 +1,5 @@
+import { hasFeature } from '../../approval/bodies/features.js'
+import { flagPathsOf } from '../../approval/rules/standing.js'
 import { durationMs, later } from '../../approval/forms/duration.js'
 import type { Delivery } from '../../approval/delivery.js'
 import type { Ms, Revision, Stage } from '../../approval/types.js'
@@ -6,11 +8,17 @@ import { compareCodeUnits } from '../../signing/json.js'
 import type { ApplyContext } from '../apply-context.js'
 import type { Activation, WrittenPath } from '../events.js'
 import { isRollingOut } from '../state/change-index.js'
-import { writeRowId, type ChangeRow, type Rollout, type Staged } from '../state/records.js'
+import {
+  writeRowId,
+  type ChangeRow,
+  type Rollout,
+  type Staged,
+  type WriteRow,
+} from '../state/records.js'
 import type { State } from '../state/state.js'
 import { atPath } from '../../approval/forms/path-list.js'
 import { loadValues } from '../state/large-change.js'
-import { retryLapsesUnder, findUnfinishedBefore } from '../rollback/rests-on.js'
+import { createsFlag, retryLapsesUnder, findUnfinishedBefore } from '../rollback/rests-on.js'
 
 export function requireStagedActivation(
   state: State,
@@ -73,22 +81,33 @@ export function beginRollout(
  * Pauses the rollouts whose paths an emergency or a choice has overwritten. Their approvers did not know of it, so people
  * must resume them.
  */
-export function pauseOverwritten(
-  context: ApplyContext,
-  { changeId: emergency, paths, isChoice }: ChangeRow,
-): void {
+export function pauseOverwritten(context: ApplyContext, overwriting: ChangeRow): void {
+  const { changeId: emergency, paths, isChoice } = overwriting
   const { changes, stageIndex } = context.state
   for (const changeId of [...stageIndex.rollingOut].sort(compareCodeUnits)) {
     const change = changes.get(changeId)
     if (!isRollingOut(change) || change.rollout.paused !== undefined) continue
     // A path pauses it only once, or regular scaling would keep it from finishing.
     const isOverwritten = isChoice
-      ? paths.some(
-          (path) => findUnfinishedBefore(context.state, context, path)?.changeId === changeId,
-        )
+      ? paths.some((path) => {
+          const write = findUnfinishedBefore(context.state, context, path)
+          return write?.changeId === changeId && !switchesNewFlag(context, overwriting, write)
+        })
       : change.paths.some((path) => atPath(paths, path))
     if (isOverwritten) pause(context, change, { by: [], emergency })
   }
+}
+
+/** A flag is created in order to be switched. The end of a temporary choice would delete it again, so that one pauses. */
+function switchesNewFlag(
+  { state, reader }: ApplyContext,
+  choice: ChangeRow,
+  write: WriteRow,
+): boolean {
+  if (!hasFeature(state.governance, 'flagSwitches') || !createsFlag(state, write)) return false
+  const approval = state.governance.standing.get(choice.standing ?? '')
+  const isFlag = approval !== undefined && flagPathsOf(approval).includes(write.path)
+  return isFlag && reader.body(choice).lasts === undefined
 }
 
 /** Blocks further stages until people resume the rollout. Readers who have the new value keep it. */

@@ -48,6 +48,7 @@ export function checkInForce(
 ): Refusal | null {
   const { name, document, change } = standing
   const { suspended } = change
+  if (hasEnded(standing)) return flagDeleted(name)
   if (now >= document.until) return notInForce(name, 'expired', 'has expired')
   if (document.until > now + limits.lastsMsMax) {
     return notInForce(name, 'expired', 'would last too long, because log time was set back')
@@ -63,6 +64,19 @@ export function checkInForce(
     checkStillApproved(context, standing, context.reader.binding(change)) ??
     checkUsesLeft(standing, now)
   )
+}
+
+/** Reports whether each of its choices writes a flag that has been deleted. */
+export function hasEnded({ document, change: { deletedFlags } }: Standing): boolean {
+  if (deletedFlags === undefined) return false
+  return (document.choices ?? []).every((choice) =>
+    choice.some(({ path }) => deletedFlags.includes(path)),
+  )
+}
+
+export function flagDeleted(name: Id): Refusal {
+  const message = `The standing approval ${name} has ended for a flag that was deleted.`
+  return refusal('NOT_COVERED', message, { standing: name, why: 'ended' })
 }
 
 /** This wording is recorded, so it cannot follow `suspensionText` of describe/. */

@@ -6,7 +6,12 @@ import type { Freeze } from '../../approval/documents/freeze.js'
 import type { Effect } from '../../approval/rules/effect.js'
 import { stopsKind } from '../../approval/rules/effective.js'
 import { isAsCareful, requiredPlan, stagingRules } from '../../approval/rules/required-plan.js'
-import { checkCovered, checkFormsAllowed, notCovered } from '../../approval/rules/standing.js'
+import {
+  checkCovered,
+  checkFormsAllowed,
+  notCovered,
+  stepsFor,
+} from '../../approval/rules/standing.js'
 import { nextOpening } from '../../approval/rules/windows.js'
 import type { State } from '../state/state.js'
 import type { ChangeKind, Ms, ProposeBody, Op } from '../../approval/types.js'
@@ -17,15 +22,17 @@ import type { BindingRules, ReadContext } from '../apply-context.js'
 import { signerBefore, contentText, settledAt, signedText } from '../readers/rewrites.js'
 import { findUnfinishedBefore, writeBefore, findTemporaryBefore } from '../rollback/rests-on.js'
 import { checkRequiredStages } from '../stages/required.js'
-import { isSame, contentAfter, contentAt } from '../state/config-tree.js'
+import { isSame, contentAfter, contentAt, type Parts } from '../state/config-tree.js'
 import {
   approvedTier,
   checkInForce,
   checkStillApproved,
   findStanding,
+  flagDeleted,
   type Standing,
 } from './in-force.js'
 import { checkReach } from './reach.js'
+import { checkStep } from './steps.js'
 import { sortedIds } from '../../approval/governed.js'
 import { shortId } from '../../../base/short-id.js'
 import { atPath } from '../../approval/forms/path-list.js'
@@ -42,17 +49,22 @@ export function checkUse(
   context: ReadContext,
   body: ProposeBody,
   binding: BindingRules,
+  partsOf: () => Parts,
 ): Refusal | null {
   const { state, constants } = context
   const { standing: name, person, ops } = body
   if (name === undefined) return null
   const standing = findStanding(state, name)
   if (standing === undefined) return notCovered(name, 'does not exist')
-  const { document } = standing
+  const { document, change } = standing
+  const steps = stepsFor(document, ops)
   return (
-    checkCovered(document, body, state.governance) ??
+    checkCovered(document, body, state.governance, { isStep: steps.length > 0 }) ??
     checkReach(state, { name, person, paths: ops.map(({ path }) => path), rules: binding.rules }) ??
-    checkInForce(context, standing, { goesBack: goesBack(state, standing, body) }) ??
+    (change.deletedFlags?.some((path) => atPath(ops, path)) ? flagDeleted(name) : null) ??
+    checkInForce(context, standing, { goesBack: goesBack(state, standing, body, partsOf) }) ??
+    // It comes after the right to read, or its answer would confirm a guess at a restricted flag.
+    checkStep(context, steps, body, partsOf) ??
     checkStillApproved(context, standing, binding) ??
     (document.forms === undefined
       ? (checkTime(state, binding) ??
@@ -78,6 +90,7 @@ function goesBack(
   state: State,
   { document, change: { suspended } }: Standing,
   { ops, lasts }: ProposeBody,
+  partsOf: () => Parts,
 ): boolean {
   if (suspended === undefined || document.choices === undefined || lasts !== undefined) return false
   return ops.every((op) => {
@@ -87,7 +100,7 @@ function goesBack(
     if (writer.isChoice && last.modRevision > suspended.index) return false
     const signer = state.activations.get(signerBefore(state, op.path, last.modRevision))
     if (signer !== undefined && state.detectionIndex.countOf(signer.changeId) > 0) return false
-    return isSame(contentAfter(op, new Map()), contentAt(state, op.path, last.previousModRevision))
+    return isSame(contentAfter(op, partsOf()), contentAt(state, op.path, last.previousModRevision))
   })
 }
 

@@ -5,7 +5,7 @@ import { isSystemPath } from '../../approval/forms/path.js'
 import { isActiveHuman, isMember } from '../../approval/governed.js'
 import { listOfPart } from '../../approval/part-path.js'
 import { globsOfAll } from '../../approval/rules/effective.js'
-import { coversOps, mayUse } from '../../approval/rules/standing.js'
+import { coversOps, mayUse, stepsFor } from '../../approval/rules/standing.js'
 import type { Terms } from '../../approval/rules/terms.js'
 import type { Id, Op } from '../../approval/types.js'
 import { refusal } from '../../../base/errors.js'
@@ -122,10 +122,11 @@ export function couldChoose(
   person: Id,
 ): boolean {
   const approval = change.isChoice && governance.standing.get(change.standing ?? '')
+  if (approval === undefined || !mayUse(approval, person, governance)) return false
+  const { ops } = reader.body(change)
   return (
-    approval !== undefined &&
-    mayUse(approval, person, governance) &&
-    coversOps(approval, reader.body(change).ops)
+    coversOps(approval, ops) ||
+    (change.stepBase !== undefined && stepsFor(approval, ops).length > 0)
   )
 }
 

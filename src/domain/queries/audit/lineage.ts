@@ -55,6 +55,12 @@ interface Link {
   readonly needs: readonly Position[]
 }
 
+/** A value with the activation that approved it, and its digest if it is detached. */
+interface OpenedWrite {
+  readonly position: Position
+  readonly digest: Hex32 | null
+}
+
 /** The size of the cache that receipts share. One lineage has a few dozen links at most. */
 const linksKeptMax = 1024
 
@@ -88,12 +94,19 @@ class LineageFinder {
         ? this.#quorumNeeds(change, ratified.by, activationRowId(ratified.index, 0))
         : []),
     ])
+    const flagSteps = [own, ...restored.map(({ position }) => position)].flatMap((position) =>
+      this.#flagStepAt(position),
+    )
+    const opened = groupedBy(flagSteps, ({ position }) => position)
+    for (const position of opened.keys()) needs.add(position)
     const steps: (readonly [Position, LineageStep])[] = []
     // Iterating a Set also visits the items added during the loop.
     for (const position of needs) {
       if (position === '' || position === own) continue
       const link = this.#linkAt(position)
-      for (const step of link.steps) steps.push([position, step])
+      const parts = this.#partsAt(position, opened.get(position) ?? [])
+      for (const step of link.steps)
+        steps.push([position, { ...step, ...(parts.length > 0 && { parts }) }])
       for (const need of link.needs) needs.add(need)
     }
     steps.sort(([a], [b]) => compareCodeUnits(a, b))
@@ -106,6 +119,28 @@ class LineageFinder {
       ...(ratified && this.#reached(change, ratified.by)),
       salts: Object.fromEntries(salts),
     }
+  }
+
+  /** Returns the writes whose values a verifier compares, if this activation is a step of a flag: its own, and its base. */
+  #flagStepAt(position: Position): readonly OpenedWrite[] {
+    const { activations, changes, writes } = this.#state
+    const { changeId = '', index = 0, standing } = activations.get(position) ?? {}
+    const { stepBase, paths: [path = ''] = [] } =
+      (standing === undefined ? undefined : changes.get(changeId)) ?? {}
+    if (stepBase === undefined) return []
+    return [index, stepBase].flatMap((revision) => {
+      const write = writes.get(writeRowId(path, revision))
+      if (write === undefined || write.content.kind === 'deleted') return []
+      const digest = write.content.kind === 'detached' ? write.content.digest : null
+      return { position: changes.get(write.changeId)?.activation ?? '', digest }
+    })
+  }
+
+  #partsAt(position: Position, opened: readonly OpenedWrite[]): readonly Uint8Array[] {
+    const digests = new Set(opened.flatMap(({ digest }) => digest ?? []))
+    if (digests.size === 0) return []
+    const { detached } = this.#revisionOf(this.#activationAt(position))
+    return detached.filter((part) => digests.has(detachedDigest(part)))
   }
 
   #linkAt(position: Position): Link {
@@ -272,7 +307,7 @@ class LineageFinder {
     changeId,
     activation = '',
     takenBack: rollbackId = '',
-  }: ChangeRow): readonly { readonly position: Position; readonly digest: Hex32 | null }[] {
+  }: ChangeRow): readonly OpenedWrite[] {
     const back = this.#state.activations.get(rollbackId)
     if (back?.mode !== 'rollback' || back.changeId !== changeId) return []
     const { written } = this.#activationAt(activation)
