@@ -417,7 +417,10 @@ var (
 	placedLeaf = fields{"leaf": anyObject, "index": count, "path": listOf(base64Of(32, 32), 0, 64)}
 
 	stepsForm = listOf(either(
-		record(fields{"revision": envelopeForm, "approvals": listOf(envelopeForm, 0, unbounded), "risk?": envelopeForm, "reached?": listOf(anyText, 0, unbounded)}),
+		record(fields{
+			"revision": envelopeForm, "approvals": listOf(envelopeForm, 0, unbounded), "risk?": envelopeForm,
+			"reached?": listOf(anyText, 0, unbounded), "parts?": listOf(anyBytes, 0, unbounded),
+		}),
 		record(fields{"rollback": anyText, "paths": listOf(anyText, 0, unbounded)}),
 	), 0, unbounded)
 	saltsForm = openRecord(nil, func(salts object) bool {

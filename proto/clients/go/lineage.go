@@ -60,6 +60,8 @@ type boundChange struct {
 	contentDigest, rulesDigest string
 	// It is nil unless the change is a use.
 	standing *signedStanding
+	// The detached values that the receipt has of it, by digest.
+	parts object
 }
 
 func (l *lineage) takeSteps(steps []object) (err error) {
@@ -95,6 +97,9 @@ func (l *lineage) takeChange(step object, reached []string) (change boundChange,
 	}
 	change.proposal, change.contentDigest = proposal, digestOf(revision)
 	change.rules, change.rulesDigest = effectiveRules(l.state.policies(), proposal, reached)
+	if change.parts, err = partsOfStep(step, proposal); err != nil {
+		return change, err
+	}
 	if name := proposal.text("standing"); name != "" {
 		change.standing, l.lastUsed = l.state.standing[name], name
 		if err := l.checkCovered(change); err != nil {
@@ -115,9 +120,23 @@ func (l *lineage) takeChange(step object, reached []string) (change boundChange,
 	l.state.takeStanding(proposal, approvals, tier)
 	// A rollback brings nothing new, not by a plan of its own either.
 	if proposal.text("kind") == "rollback" && proposal.object("rollback").has("ops") {
-		return change, l.state.takeChange(proposal, nil)
+		return change, l.state.takeChange(proposal, nil, change.parts)
 	}
-	return change, l.state.takeChange(proposal, grantedPaths(change.rules, proposal, l.foundingLevel))
+	return change, l.state.takeChange(proposal, grantedPaths(change.rules, proposal, l.foundingLevel), change.parts)
+}
+
+func partsOfStep(step, proposal object) (object, error) {
+	given := mapped(step.texts("parts"), decodeBase64)
+	ops := append(proposal.objects("ops"), proposal.object("rollback").objects("ops")...)
+	named := mapped(ops, func(op object) string { return op.object("detached").text("digest") })
+	parts := openParts(given)
+	if !every(given, func(part []byte) bool {
+		name := digest("detached", part)
+		return parts.has(name) && contains(named, name)
+	}) {
+		return nil, undecided("A detached part does not belong to the change.")
+	}
+	return parts, nil
 }
 
 func (l *lineage) checkQuorum(change boundChange, approvers []string, tier string) error {

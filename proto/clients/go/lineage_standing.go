@@ -18,7 +18,7 @@ func (l *lineage) checkCovered(change boundChange) error {
 		return undecided("No approved change has the standing approval %s.", name)
 	case !admitsUser(standing.document, use, l.state):
 		return undecided("The standing approval %s does not let %s make this change.", name, author)
-	case !coversOps(standing.document, use.objects("ops")):
+	case !coversOps(standing.document, use.objects("ops")) && !coversStep(standing.document, use.objects("ops"), change.parts, l.state):
 		return undecided("The standing approval %s does not cover these values at exactly these paths.", name)
 	case !coversTerms(standing.document, use):
 		return undecided("The standing approval %s does not cover when this change begins or ends.", name)

@@ -37,6 +37,8 @@ type lineageState struct {
 	// Path and content of each op that people have signed.
 	signed  map[string]bool
 	changes map[string]takenChange
+	// By path: the values that a step of a flag can be made from. No pre-approved change has written them.
+	flags map[string][]any
 	// By name.
 	standing map[string]*signedStanding
 }
@@ -59,7 +61,7 @@ func newLineageState(genesis object) *lineageState {
 	return &lineageState{
 		founded: documentsOf(genesis), documents: documentsOf(genesis),
 		writers: map[string]string{}, bases: map[string]uint64{}, signed: map[string]bool{}, changes: map[string]takenChange{},
-		standing: map[string]*signedStanding{},
+		flags: map[string][]any{}, standing: map[string]*signedStanding{},
 	}
 }
 
@@ -114,7 +116,7 @@ func (s *lineageState) wasSigned(op object) bool {
 }
 
 // takeChange applies a change that has its quorum. granted has the paths whose rollback its rules allow.
-func (s *lineageState) takeChange(proposal object, granted []string) error {
+func (s *lineageState) takeChange(proposal object, granted []string, parts object) error {
 	changeID, ops, bases := proposal.text("changeId"), proposal.objects("ops"), proposal.objects("base")
 	if _, isTaken := s.changes[changeID]; isTaken {
 		return undecided("The change is there twice.")
@@ -153,6 +155,9 @@ func (s *lineageState) takeChange(proposal object, granted []string) error {
 	}
 	for _, op := range ops {
 		s.signed[textOfOp(op)] = true
+		if value, isKnown := openedValue(op, parts); isKnown && !proposal.has("standing") {
+			s.flags[op.text("path")] = append(s.flags[op.text("path")], value)
+		}
 	}
 	s.changes[changeID] = takenChange{len(granted) > 0, proposal.has("lasts"), filtered(undo, isCovered)}
 	return nil
@@ -208,6 +213,15 @@ func (s *lineageState) write(op object) error {
 		s.documents[path] = op["value"]
 	}
 	return nil
+}
+
+// openedValue fails for a deletion, a secret, and a detached value that is not among the parts.
+func openedValue(op, parts object) (value any, isKnown bool) {
+	if op.has("detached") {
+		value, isKnown = parts[op.object("detached").text("digest")]
+		return value, isKnown
+	}
+	return op["value"], op.has("value")
 }
 
 // opAt returns the op that writes what stands there.

@@ -27,7 +27,7 @@ var (
 	settingPath = textThat(func(text string) bool { return ordinaryPath(text) && !strings.HasPrefix(text, deploymentsFolder) })
 
 	listedValues = record(fields{"path": settingPath, "values": listOf(holdsNoSecret, 1, 32)}, func(listed object) bool {
-		return len(encodedValues(listed)) == len(listed.list("values"))
+		return len(encodedSet(listed.list("values"))) == len(listed.list("values"))
 	})
 	numberRange = record(
 		fields{"path": settingPath, "min": anyNumber, "max": anyNumber, "type": oneOf("integer", "number", "text")},
@@ -36,6 +36,9 @@ var (
 			return bounds.text("type") == "number" || wholeNumber(bounds["min"]) && wholeNumber(bounds["max"])
 		},
 	)
+	flagSteps = record(fields{"path": settingPath, "variant": text(0, 128), "percents": listOf(isPercent, 1, 32)}, func(steps object) bool {
+		return len(encodedSet(steps.list("percents"))) == len(steps.list("percents"))
+	})
 	standingForm = record(fields{
 		"people":   setOf(id, 0, 32, ""),
 		"groups":   setOf(id, 0, 32, ""),
@@ -43,7 +46,7 @@ var (
 		"perDay":   integer(1, 1000),
 		"stages":   oneOf("required", "none"),
 		"lasts?":   lifetime,
-		"choices?": listOf(setOf(either(listedValues, numberRange), 1, standingPathsMax, "path"), 1, standingPathsMax),
+		"choices?": listOf(either(setOf(either(listedValues, numberRange), 1, standingPathsMax, "path"), listOf(flagSteps, 1, 1)), 1, standingPathsMax),
 		"forms?":   listOf(record(fields{"path": ordinaryPath, "prefix": text(0, 400)}), 1, standingPathsMax),
 	}, func(approval object) bool {
 		paths, groups := 0, len(approval.list("groups"))
@@ -70,9 +73,14 @@ func holdsNoSecret(value any) bool {
 	return !looksSealed && !isPlaceholder
 }
 
-func encodedValues(listed object) map[string]bool {
+func isPercent(value any) bool {
+	number, isNumber := value.(float64)
+	return isNumber && number >= 0 && number <= 100
+}
+
+func encodedSet(values []any) map[string]bool {
 	encoded := map[string]bool{}
-	for _, value := range listed.list("values") {
+	for _, value := range values {
 		encoded[string(encode(value))] = true
 	}
 	return encoded
@@ -103,6 +111,15 @@ func coversTerms(approval, use object) bool {
 	return approval.has("forms") || !waits && use.number("revision") == 1 && (approval.text("stages") == "required" || !use.has("stages"))
 }
 
+// coversStep says whether the only op writes a listed share of a flag that people have approved.
+func coversStep(approval object, ops []object, parts object, state *lineageState) bool {
+	path := ops[0].text("path")
+	value, isKnown := openedValue(ops[0], parts)
+	return len(ops) == 1 && isKnown && some(choicesOf(approval), func(choice []object) bool {
+		return choice[0].has("percents") && choice[0].text("path") == path && isStep(choice[0], state.flags[path], value)
+	})
+}
+
 // coversOps says whether the ops are one whole choice, or each of them fits a form.
 func coversOps(approval object, ops []object) bool {
 	if approval.has("forms") {
@@ -112,14 +129,14 @@ func coversOps(approval object, ops []object) bool {
 	}
 	isChosen := func(allowed object) bool {
 		op := withPath(ops, allowed.text("path"))
-		return op.has("value") && allowsValue(allowed, op["value"])
+		return op.has("value") && !allowed.has("percents") && allowsValue(allowed, op["value"])
 	}
 	return some(choicesOf(approval), func(choice []object) bool { return len(choice) == len(ops) && every(choice, isChosen) })
 }
 
 func allowsValue(allowed object, value any) bool {
 	if allowed.has("values") {
-		return encodedValues(allowed)[string(encode(value))]
+		return encodedSet(allowed.list("values"))[string(encode(value))]
 	}
 	hasType := map[string]form{"integer": wholeNumber, "number": anyNumber, "text": wholeNumberText}[allowed.text("type")]
 	number, _ := value.(float64)

@@ -3,13 +3,7 @@
  * each run, so a change of the rules shows in the clients' tests.
  */
 import fc from 'fast-check'
-import {
-  decodeBody,
-  featureLevelMax,
-  type Rule,
-  type Stage,
-  type Tier,
-} from '../../../src/core/approval/index.js'
+import { type Rule, type Stage, type Tier } from '../../../src/core/approval/index.js'
 import { renderReceipt, type Receipt } from '../../../src/core/audit/receipt/index.js'
 import { emptyLineage } from '../../../src/core/audit/receipt/lineage.js'
 import {
@@ -48,14 +42,15 @@ import {
   honestLineages,
   joining,
   settle,
-  type ForgedLineage,
 } from '../../core/audit/receipt/lineage-cases.js'
 import { healedReceipts } from '../../support/state-machine/writers.js'
 import { certifiedLie } from '../../core/audit/receipt/lying-nodes.js'
 import { forgedReached, grantedBy, honestReached } from '../../core/audit/receipt/reached-cases.js'
 import { forgedUses, honestEnds, honestUses } from '../../core/audit/receipt/standing-cases.js'
-import { provenBy, restsOnUse, type ReceiptCase } from './receipt-verdict.js'
+import type { ReceiptCase } from './receipt-verdict.js'
 import { withOneMoreStep } from './step-cases.js'
+import { flagStepCases } from './flag-step-cases.js'
+import { caseOf, caseOfForgery } from './make-case.js'
 import { useCases } from './use-cases.js'
 import { wrongForms } from './wrong-forms.js'
 import { shortenIfLong } from '../../../src/core/signing/verify.js'
@@ -129,24 +124,10 @@ export async function receiptCases(isWhole = isThorough): Promise<readonly Recei
     ...(await widenedAndLapsed()),
     ...(await ratifiedOnce()),
     ...routine.cases,
+    ...(await flagStepCases()),
     ...(await beyondTheClients()),
     ...drafts.filter((_, at) => isWhole || at % 8 === 0).map((make) => make()),
   ]
-}
-
-function caseOf(name: string, receipt: Receipt, more: Partial<ReceiptCase> = {}): ReceiptCase {
-  const [, ofOrigin = ''] = receipt.proof.checkpoint.origin.split('/')
-  const { receipt: text = renderReceipt(receipt), clusterId = ofOrigin } = more
-  const proves = provenBy(text, clusterId)
-  const use = proves !== null && restsOnUse(text, clusterId) && ({ restsOnUse: true } as const)
-  return { name, clusterId, receipt: text, proves, ...use, ...more }
-}
-
-function caseOfForgery({ name, receipt, verdict }: ForgedLineage): ReceiptCase {
-  // The clients do not tell a malformed proposal from that of a later version.
-  const isMalformed = decodeBody(receipt.revision, featureLevelMax).kind === 'refused'
-  const code = isMalformed ? 'PROOF_UNDECIDED' : `PROOF_${verdict.toUpperCase()}`
-  return caseOf(`lineage: ${name}`, receipt, { code })
 }
 
 /** Returns the cases about standing approvals and temporary changes. */

@@ -1431,7 +1431,7 @@ type StandingApproval struct {
 	ChangeId string `protobuf:"bytes,2,opt,name=change_id,json=changeId,proto3" json:"change_id,omitempty"`
 	// The value at /sys/standing/<name>.
 	DocumentJson []byte `protobuf:"bytes,3,opt,name=document_json,json=documentJson,proto3" json:"document_json,omitempty"`
-	// in-force, used-up, frozen, suspended, expired, restored, quorum-lost
+	// in-force, used-up, frozen, suspended, expired, ended, restored, quorum-lost
 	State string `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
 	// Empty while it is in force.
 	Why       string      `protobuf:"bytes,5,opt,name=why,proto3" json:"why,omitempty"`

@@ -416,7 +416,10 @@ _envelope = record({
 _activation = {'leaf': _object, 'proof': text(), 'revision': _envelope, 'parts': list_of(base64_of(), 0)}
 _placed_leaf = {'leaf': _object, 'index': integer(), 'path': list_of(base64_of(32, 32), 0, 64)}
 _steps = list_of(either(
-    record({'revision': _envelope, 'approvals': list_of(_envelope, 0), 'risk?': _envelope, 'reached?': list_of(text(), 0)}),
+    record({
+        'revision': _envelope, 'approvals': list_of(_envelope, 0), 'risk?': _envelope, 'reached?': list_of(text(), 0),
+        'parts?': list_of(base64_of(), 0),
+    }),
     record({'rollback': text(), 'paths': list_of(text(), 0)}),
 ), 0)
 _salts = record({}, lambda salts: all(map(text(), salts.values())), is_open=True)

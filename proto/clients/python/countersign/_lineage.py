@@ -3,6 +3,7 @@
 It goes from genesis through the approved changes that brought the people, keys, groups and rules. Nodes can leave steps
 out, so this does not show that a key was not revoked. It follows src/core/audit/receipt/check-lineage.ts.
 """
+import base64
 from typing import Any
 
 from . import _forms as forms
@@ -14,6 +15,7 @@ from ._lineage_standing import check_covered, check_logged_use
 from ._lineage_state import LineageState, SignedStanding, is_governing, proven
 from ._quorum import granted_paths, has_quorum, has_quorum_of_form, minimum_approvals, seat_groups
 from ._rules import admits_author, effective_rules, is_active_human, ratifying_rules
+from ._values import open_parts
 
 _EMPTY = {'before': [], 'after': [], 'ratifications': [], 'salts': {}}
 
@@ -75,9 +77,10 @@ class _Verifier:
         proven(not governs or 'origin' not in proposal, 'A change from another cluster cannot write who governs.')
         self._signing_key(revision, proposal['person'])
         rules, rules_digest = self._rules(proposal, step.get('reached', []))
+        parts = _parts_of(step, proposal)
         standing = state.standing(proposal['standing']) if 'standing' in proposal else None
         if standing:
-            check_covered(standing, proposal, rules, state, self._floor)
+            check_covered(standing, proposal, rules, state, self._floor, parts)
             self.last_used = standing.name
         else:
             # Nodes hold the keys of their detectors. As the author, one of those would spare them a person.
@@ -92,7 +95,7 @@ class _Verifier:
             self._check_quorum(approvals, rules, tier, minimum, is_form=standing is not None)
         # A rollback brings nothing new, not by a plan of its own either.
         may_plan = proposal['kind'] != 'rollback' or 'ops' not in proposal.get('rollback', {})
-        state.take_change(proposal, granted_paths(rules, proposal, self._founding_level) if may_plan else set())
+        state.take_change(proposal, granted_paths(rules, proposal, self._founding_level) if may_plan else set(), parts)
         state.take_standing(proposal, approvals, tier)
         return proposal
 
@@ -158,6 +161,15 @@ class _Verifier:
         people = {each['person'] for each in decisions}
         is_reached = has_quorum_of_form if is_form else has_quorum
         proven(is_reached(rules, tier, people, self._state.members, minimum), 'The quorum is not reached by the approved groups and rules.')
+
+
+def _parts_of(step: dict[str, Any], proposal: dict[str, Any]) -> dict[str, Any]:
+    """The detached values that the receipt has of this change, by digest."""
+    given = [base64.b64decode(part) for part in step.get('parts', ())]
+    ops = proposal['ops'] + proposal.get('rollback', {}).get('ops', [])
+    parts, named = open_parts(given), {op['detached']['digest'] for op in ops if 'detached' in op}
+    proven(len(parts) == len(set(given)) and parts.keys() <= named, 'A detached part does not belong to the change.')
+    return parts
 
 
 def _tier_of(step: dict[str, Any], approvals: list[dict[str, Any]]) -> str:

@@ -5,19 +5,21 @@ Whether that was suspended, replaced or used up is the word of the nodes.
 from typing import Any
 
 from ._keys import is_device_bound
-from ._lineage_state import LineageState, SignedStanding, proven
+from ._lineage_state import LineageState, SignedStanding, opened_values, proven
 from ._quorum import covers, has_quorum
 from ._rules import is_active_human
-from ._standing import admits_user, covers_ops, covers_terms
+from ._standing import admits_user, covers_ops, covers_step, covers_terms
 
 
 def check_covered(
     standing: SignedStanding, use: dict[str, Any], rules: list[dict[str, Any]], state: LineageState, floor: dict[str, Any],
+    parts: dict[str, Any],
 ) -> None:
     """Checks all but the approval that a form needs."""
     name, document, author, paths = standing.name, standing.document, use['person'], [op['path'] for op in use['ops']]
     proven(admits_user(document, use, state.person, state.members), f'The standing approval {name} does not let {author} make this change.')
-    proven(covers_ops(document, use['ops']), f'The standing approval {name} does not cover these values at exactly these paths.')
+    is_step = covers_step(document, use['ops'], opened_values(use['ops'], parts), state.flags_at(paths[0]))
+    proven(is_step or covers_ops(document, use['ops']), f'The standing approval {name} does not cover these values at exactly these paths.')
     proven(covers_terms(document, use), f'The standing approval {name} does not cover when this change begins or ends.')
     opened = [glob for rule in rules if 'propose' in rule for glob in rule['paths']]
     proven(all(covers(opened, path) for path in paths), 'No approved policy lets anybody propose this change.')

@@ -59,6 +59,8 @@ class LineageState:
         #: By path: the highest base revision that a step has named.
         self._bases: dict[str, int] = {}
         self._signed: set[bytes] = set()
+        #: By path: the values that a step of a flag can be made from. No pre-approved change has written them.
+        self._flags: dict[str, list[Any]] = {}
         #: By change: the ops of its rollback, by path. None if its rules allow none.
         self._undo: dict[str, dict[str, Any] | None] = {}
         self._temporary: set[str] = set()
@@ -85,7 +87,10 @@ class LineageState:
         path, text = op['path'], _text_of(op)
         return text in self._signed or (path in self._founded and text == _text_of(_op_at(path, self._founded)))
 
-    def take_change(self, proposal: dict[str, Any], granted: set[str]) -> None:
+    def flags_at(self, path: str) -> list[Any]:
+        return self._flags.get(path, [])
+
+    def take_change(self, proposal: dict[str, Any], granted: set[str], parts: dict[str, Any]) -> None:
         """Applies a change that has its quorum. `granted` has the paths whose rollback its rules allow."""
         change_id = proposal['changeId']
         proven(change_id not in self._undo, 'The change is there twice.')
@@ -104,7 +109,10 @@ class LineageState:
             self._write(op)
             self._writers[path], self._bases[path] = change_id, max(last, named)
         plan = proposal.get('rollback', {}).get('ops', [])
-        self._signed.update(map(_text_of, proposal['ops'] + [op for op in plan if op['path'] in granted]))
+        for ops in (proposal['ops'], [op for op in plan if op['path'] in granted]):
+            self._signed.update(map(_text_of, ops))
+            for path, value in ({} if 'standing' in proposal else opened_values(ops, parts)).items():
+                self._flags.setdefault(path, []).append(value)
         if 'lasts' in proposal:
             self._temporary.add(change_id)
         if 'lasts' in proposal or 'stages' in proposal or proposal['kind'] == 'emergency':
@@ -146,6 +154,12 @@ class LineageState:
             may_follow = before[field] == document[field] and (before['status'] != final or document['status'] == final)
             proven(may_follow, f'{path} changes what is final.')
         self._documents[path] = document
+
+
+def opened_values(ops: list[dict[str, Any]], parts: dict[str, Any]) -> dict[str, Any]:
+    """By path. It leaves out deletions, secrets, and the detached values that are not among the parts."""
+    detached = {op['path']: parts[op['detached']['digest']] for op in ops if 'detached' in op and op['detached']['digest'] in parts}
+    return {**detached, **{op['path']: op['value'] for op in ops if 'value' in op}}
 
 
 def _op_at(path: str, documents: dict[str, Any]) -> dict[str, Any]:

@@ -4,6 +4,7 @@ from typing import Any
 
 from . import _forms as forms
 from ._canonical import SAFE_INTEGER_MAX, canonical_json
+from ._flag_steps import is_step
 from ._past_state import member
 from ._quorum import covers
 from ._rules import is_active_human
@@ -45,6 +46,10 @@ _range = record(
     lambda one: one['min'] <= one['max'],
     lambda one: one['type'] == 'number' or (_whole_number(one['min']) and _whole_number(one['max'])),
 )
+_steps = record(
+    {'path': _setting_path, 'variant': text(0, 128), 'percents': list_of(lambda each: number(each) and 0 <= each <= 100, 1, 32)},
+    lambda one: len(set(one['percents'])) == len(one['percents']),
+)
 is_standing_approval = record(
     {
         'people': set_of(forms.name, 0, 32),
@@ -53,7 +58,7 @@ is_standing_approval = record(
         'perDay': integer(1, 1000),
         'stages': one_of('required', 'none'),
         'lasts?': forms.lifetime,
-        'choices?': list_of(set_of(either(_listed, _range), 1, _PATHS_MAX, by='path'), 1, _PATHS_MAX),
+        'choices?': list_of(either(set_of(either(_listed, _range), 1, _PATHS_MAX, by='path'), list_of(_steps, 1, 1)), 1, _PATHS_MAX),
         'forms?': list_of(record({'path': _ordinary_path, 'prefix': text(0, 400)}), 1, _PATHS_MAX),
     },
     lambda one: bool(one['people'] or one['groups']),
@@ -89,6 +94,12 @@ def covers_terms(approval: dict[str, Any], use: dict[str, Any]) -> bool:
     ))
 
 
+def covers_step(approval: dict[str, Any], ops: list[dict[str, Any]], written: dict[str, Any], bases: list[Any]) -> bool:
+    """The only op writes a listed share of one of these flags. `written` has the known values of the ops, by path."""
+    steps = [one for choice in approval.get('choices', ()) for one in choice if 'percents' in one and one['path'] in written]
+    return len(ops) == 1 and any(is_step(one, bases, written[one['path']]) for one in steps)
+
+
 def covers_ops(approval: dict[str, Any], ops: list[dict[str, Any]]) -> bool:
     """The ops are one whole choice, or each of them fits a form."""
     if not all('value' in op for op in ops):
@@ -100,7 +111,7 @@ def covers_ops(approval: dict[str, Any], ops: list[dict[str, Any]]) -> bool:
 
 def _is_chosen(allowed: dict[str, Any], op: dict[str, Any]) -> bool:
     value = op['value']
-    if op['path'] != allowed['path']:
+    if op['path'] != allowed['path'] or 'percents' in allowed:
         return False
     if 'values' in allowed:
         # Not ==, for which True is 1.
