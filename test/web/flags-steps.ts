@@ -8,13 +8,14 @@ const go = (page: Page, view: string): Promise<unknown> =>
 export const cellOf = (page: Page, path: string): Locator =>
   page.getByRole('table', { name: 'Flags' }).getByRole('group', { name: path, exact: true })
 
-/** `folder` is that of a service, such as `/prod/shop/`. */
+/** `folder` is that of a service, such as `/prod/shop/`. The flag gets no switches. */
 export async function createFlag(page: Page, folder: string, name: string): Promise<string> {
   await go(page, '/flags')
   await page.getByRole('link', { name: /^(New|Create the first) flag$/ }).click()
   await page.getByRole('heading', { name: 'New flag' }).waitFor()
   await page.getByLabel('Name').fill(name)
   await page.getByLabel('Environment and service').fill(folder)
+  await page.getByLabel('With steps and a kill switch').uncheck()
   await button(page, 'Continue').click()
   return propose(page)
 }

@@ -209,6 +209,7 @@ await t.test('a flag is added to another environment with its variants, and off'
   const harness = shopWith({ [staged]: colours(share(20, 'red')) })
   const { page } = await onPhone(t, harness, '/flags')
   await cellOf(page, flagPath).getByRole('link', { name: 'Add it here' }).click()
+  await page.getByLabel('With steps and a kill switch').uncheck()
   await button(page, 'Continue').click()
   await page.getByText('All users get grey').waitFor()
   approve(harness, await propose(page))

@@ -4,6 +4,7 @@ import { generateIdentity } from '../../src/client/api/index.js'
 import { customers, flagPath, onOff, share } from '../domain/flags/examples.js'
 import { hour, json, person, policy, rule } from '../support/state-machine/harness.js'
 import { diffVerified } from './browser.js'
+import { stepFlag, useKillSwitch } from './flags-steps.js'
 import { allow, button, checkOnPhone, go, onPhone, shop } from './routine-harness.js'
 
 const steps = [...[0, 10, 50].map((percent) => onOff(share(percent), customers('acme'))), false]
@@ -30,14 +31,12 @@ await t.test(
       .getByText('Flag checkout: 10 % to 50 % of users; adds the customer globex.')
       .waitFor()
     await page.getByText('The flag /prod/shop/flags/search is malformed.').waitFor()
-    await page
-      .getByText('The standing approval checkout needs renewing after this change')
-      .waitFor()
+    await page.getByText('The standing approval checkout needs renewing, because').waitFor()
     await checkOnPhone(t, page, 'flag-review')
   },
 )
 
-await t.test('a step is a button, until the rules of its flag change', async (t) => {
+await t.test('a copy of a flag is a button, until the rules of its flag change', async (t) => {
   const harness = shopWithFlag()
   const { page } = await onPhone(t, harness, '/standing')
   await page.getByText('0 %, 10 % or 50 % of users, or false').waitFor()
@@ -51,25 +50,54 @@ await t.test('a step is a button, until the rules of its flag change', async (t)
   await go(page, `/value?path=${flagPath}`)
   await page.getByText('Flag checkout: adds the customer globex.').waitFor()
   await go(page, '/standing')
-  await page.getByText('needs renewing', { exact: true }).waitFor()
-  t.ok(await button(page, 'Set to 10 % of users').isDisabled())
-  await checkOnPhone(t, page, 'flag-outdated-switch')
+  await button(page, 'Set to 10 % of users').click()
+  await page
+    .getByText('Nothing was signed. The standing approval checkout has steps for other rules')
+    .waitFor()
   await button(page, 'Turn off for all users').click()
   await page.getByText(`${flagPath} is off for all users`).waitFor()
+})
 
-  for (const view of ['/flags', `/flag?path=${flagPath}&set=50%25`, `/flag?path=${flagPath}`]) {
-    await go(page, '/key')
-    await page.getByRole('link', { name: 'Renew …' }).waitFor({ state: 'detached' })
-    await go(page, view)
-    await page.getByRole('link', { name: 'Renew …' }).waitFor()
-    t.notMatch(await page.locator('main').textContent(), 'Create a switch', view)
-    t.equal(await button(page, '50 %').count(), 0)
-  }
-  await page.getByText('needs renewing', { exact: true }).waitFor()
-  await checkOnPhone(t, page, 'flag-outdated')
+await t.test('a step is a button that follows the rules of its flag', async (t) => {
+  const harness = shop()
+  harness.carry({ by: 'alice', set: { [flagPath]: false } }, ['bob', 'carol'])
+  harness.tick()
+  harness.tick(hour)
+  allow(harness, 'checkout', { choices: [[{ path: flagPath, variant: 'on', percents: [10, 50] }]] })
+  const { page, complaints } = await onPhone(t, harness, '/standing')
+  await button(page, 'Set to 10 %').click()
+  await page.getByText(`${flagPath} is 10 % of users`).waitFor()
+  await checkOnPhone(t, page, 'flag-shares')
+  harness.carry({ by: 'alice', set: { [flagPath]: withGlobex } }, ['bob', 'carol'])
+  await go(page, '/key')
   await go(page, '/standing')
-  await page.getByRole('link', { name: 'Approved by' }).click()
-  await page.locator('.change-outcome').getByText('needs renewing', { exact: true }).waitFor()
+  await button(page, 'Set to 10 %').click()
+  await page.getByText(`${flagPath} is 10 % of users`).waitFor()
+  t.same(harness.value(flagPath), onOff(share(10), customers('acme', 'globex')))
+  t.same(complaints, [])
+})
+
+await t.test('a new flag comes with its steps and its kill switch', async (t) => {
+  const harness = shop()
+  const { page, complaints } = await onPhone(t, harness, '/flag?folder=/prod/shop/&name=checkout')
+  await button(page, 'Continue').click()
+  await page.getByText('Choose who may use its switches.').waitFor()
+  await page.getByLabel('Who may use them').selectOption('person:carol')
+  await checkOnPhone(t, page, 'flag-new')
+  await button(page, 'Continue').click()
+  for (const number of [1, 2, 3]) {
+    await page.getByText(`This is change ${number} of 3.`).waitFor()
+    await button(page, 'Preview').click()
+    await button(page, 'Sign and propose').click()
+  }
+  await page.getByText(/^countersign approve( \w+){3}$/).waitFor()
+  for (const { changeId } of harness.machine.reads.changes({ states: ['OPEN'], limit: 10 }))
+    for (const by of ['alice', 'bob']) harness.approve(by, changeId)
+  await stepFlag(page, flagPath, 50)
+  t.same(harness.value(flagPath), onOff(share(50)))
+  await useKillSwitch(page, flagPath)
+  t.equal(harness.value(flagPath), false)
+  t.same(complaints, [])
 })
 
 await t.test('a kill switch says what it keeps, and which change it closes', async (t) => {

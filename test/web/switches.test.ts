@@ -54,35 +54,36 @@ await t.test('a switch for a value is created from the empty view, by keyboard',
   t.same(complaints, [])
 })
 
-await t.test('a flag gets a kill switch and steps, and a renewal its new rules', async (t) => {
-  const harness = shop()
-  setFlag(harness, onOff(share(10)))
-  const { page, complaints } = await onPhone(t, harness, `/switch?path=${flagPath}`)
-  await page.getByLabel('Percentages', { exact: true }).waitFor()
-  await checkEveryScreen(t, page, 'switch-form')
-  approve(harness, await createKillSwitch(page, flagPath, 'security'))
-  t.match(harness.value('/sys/standing/prod-shop-checkout-kill'), {
-    choices: [[{ values: [false] }]],
-  })
-  approve(harness, await createSwitch(page, flagPath, 'operators'))
+await t.test(
+  'a flag gets a kill switch and steps, which follow its rules and can be renewed',
+  async (t) => {
+    const harness = shop()
+    setFlag(harness, onOff(share(10)))
+    const { page, complaints } = await onPhone(t, harness, `/switch?path=${flagPath}`)
+    await page.getByLabel('Percentages', { exact: true }).waitFor()
+    await checkEveryScreen(t, page, 'switch-form')
+    approve(harness, await createKillSwitch(page, flagPath, 'security'))
+    t.match(harness.value('/sys/standing/prod-shop-checkout-kill'), {
+      choices: [[{ values: [false] }]],
+    })
+    approve(harness, await createSwitch(page, flagPath, 'operators'))
 
-  setFlag(harness, onOff(share(10), customers('acme')))
-  await go(page, `/flag?path=${flagPath}&set=50%25`)
-  await button(page, 'Preview').click()
-  await page.getByText('needs renewing after this change').waitFor()
-  t.equal(await page.getByText('has steps for other rules').count(), 0, 'it is said once')
-  const renewal = await renewSwitch(page, 'prod-shop-checkout')
-  await page.getByRole('heading', { name: 'Renew the switch prod-shop-checkout' }).waitFor()
-  const needed = await page
-    .locator('.seats')
-    .getByText(/^0 of \d from/)
-    .allTextContents()
-  t.same(needed, ['0 of 2 from operators'], 'two rules that ask for the same are one line')
-  approve(harness, renewal)
-  await stepFlag(page, flagPath, 50)
-  t.same(harness.value(flagPath), onOff(share(50), customers('acme')))
-  t.same(complaints, [])
-})
+    setFlag(harness, onOff(share(10), customers('acme')))
+    await stepFlag(page, flagPath, 100)
+    t.same(harness.value(flagPath), onOff(share(100), customers('acme')))
+    const renewal = await renewSwitch(page, 'prod-shop-checkout')
+    await page.getByRole('heading', { name: 'Renew the switch prod-shop-checkout' }).waitFor()
+    const needed = await page
+      .locator('.seats')
+      .getByText(/^0 of \d from/)
+      .allTextContents()
+    t.same(needed, ['0 of 2 from operators'], 'two rules that ask for the same are one line')
+    approve(harness, renewal)
+    await stepFlag(page, flagPath, 50)
+    t.same(harness.value(flagPath), onOff(share(50), customers('acme')))
+    t.same(complaints, [])
+  },
+)
 
 await t.test('no button is labelled with a whole flag', async (t) => {
   const harness = shop()

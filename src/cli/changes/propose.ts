@@ -44,6 +44,7 @@ import { proposePrivate } from './propose-private.js'
 import { proposeByReaders, proposeRewrite } from './propose-several.js'
 
 interface ProposeOptions extends ChangeOptions, WaitOptions {
+  readonly allow?: readonly string[]
   readonly like?: string
   readonly then?: string
   readonly extend?: string
@@ -59,6 +60,7 @@ const optionGroups: Readonly<Record<string, readonly string[]>> = {
     'set',
     'seal',
     'for',
+    'allow',
     'delete',
     'title',
     'reason',
@@ -96,6 +98,23 @@ const switchOptions = ['set', 'set-string', 'for', 'title', 'reason', 'ticket', 
 export function define(command: Command, open: OpenSession): void {
   addChangeOptions(command)
     .addOption(emergencyOption())
+    .addOption(
+      new Option(
+        '--allow <name>',
+        'also propose steps and a kill switch of the flag, for this group or person; repeatable',
+      )
+        .argParser(gather)
+        .conflicts([
+          'for',
+          'emergency',
+          'extend',
+          'rewrite',
+          'promote',
+          'then',
+          'private',
+          'safeDefaults',
+        ]),
+    )
     .option('--like <change>', 'copy an earlier change, based on the current values')
     .addOption(
       new Option(
@@ -180,6 +199,11 @@ export function define(command: Command, open: OpenSession): void {
           // Imported lazily, because it loads all of `init`.
           const { proposeSafeDefaults } = await import('./propose-safe-defaults.js')
           return proposeSafeDefaults(signing, request)
+        }
+        if (options.allow !== undefined) {
+          // Imported lazily, because most proposals have no switches.
+          const { proposeWithSwitches } = await import('../standing/propose-with-switches.js')
+          return proposeWithSwitches(signing, request, options.allow)
         }
         if (options.private) return proposePrivate(signing, request)
         if (options.rewrite !== undefined) return proposeRewrite(signing, request, options.rewrite)

@@ -1,5 +1,5 @@
 /** Says how to undo a choice without a rollback, which would suspend its standing approval. */
-import { coversOps } from '../../core/approval/index.js'
+import { coversOps, isStepOn, stepsFor } from '../../core/approval/index.js'
 import { ignoreFailure } from '../../base/failures.js'
 import { shellWord } from '../../base/shell-word.js'
 import { shortId } from '../../base/short-id.js'
@@ -67,7 +67,10 @@ async function proposalLine(
       state === 'in-force' &&
       people.includes(person) &&
       (document.lasts ?? document.forms) === undefined &&
-      coversOps(document, ops),
+      (coversOps(document, ops) ||
+        stepsFor(document, ops).some((steps) =>
+          ops.every(({ value }) => isStepOn(steps, value, value)),
+        )),
   )
   return isAllowed === true
     ? `To switch back: countersign propose ${options}${session.dirOption}`

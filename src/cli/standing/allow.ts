@@ -119,12 +119,19 @@ async function act(session: Session, name: string, options: Options): Promise<vo
     const request = { ops, title: title ?? `Remove the standing approval ${name}`, reason }
     await proposeOps(session, request, { name })
     session.output.note(`To stop it now: countersign allow ${name} --suspend --reason "..."`)
-  } else {
+  } else if (await hasEnded(session, name)) await proposeTerms(session, name, options)
+  else {
     throw badInput(
       `The standing approval ${name} already exists.`,
       'To alter it, add --renew. Otherwise choose another name.',
     )
   }
+}
+
+/** The name of a deleted flag's switch is free again. */
+async function hasEnded(session: Session, name: string): Promise<boolean> {
+  const { approvals } = (await (await session.client()).listStanding()).value
+  return approvals.some((one) => one.name === name && one.state === 'ended')
 }
 
 async function proposeTerms(

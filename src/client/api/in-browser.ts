@@ -58,5 +58,5 @@ export {
   type NamedStanding,
 } from './proposals/standing.js'
 export { requestOfExtension } from './proposals/extension.js'
-export { readStoredFlag } from './proposals/stored-flag.js'
+export { readFlagAt, readStoredFlag } from './proposals/stored-flag.js'
 export { readTypedJson } from './typed-json.js'

@@ -44,7 +44,7 @@ export {
   requestOfUse,
   type NamedStanding,
 } from './proposals/standing.js'
-export { readStoredFlag, type FlagSource } from './proposals/stored-flag.js'
+export { readFlagAt, readStoredFlag, type FlagSource } from './proposals/stored-flag.js'
 export { readTrouble, type TroubleQuery, type TroubleSource } from './read-trouble.js'
 export { recipientsIn, resealValue, sealWithKey } from './secrets/sealing.js'
 export { isPrivateCluster } from './read-token.js'

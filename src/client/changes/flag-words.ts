@@ -1,28 +1,19 @@
 /** Composes the short words for flags, such as `50%` and `off`, from what the cluster holds. */
-import {
-  isPath,
-  isPrivacy,
-  isSystemPath,
-  standingPathOf,
-  type AllowedValues,
-} from '../../core/approval/index.js'
+import { isPath, isSystemPath } from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { canonicalText, type Json } from '../../core/signing/index.js'
 import {
   flagOfRulesPath,
-  isStepOf,
   isUnderFlags,
   meaningOfWord,
   percentIn,
-  stepsAmong,
   wordFor,
   type StoredFlag,
 } from '../../domain/flags/index.js'
-import type { CountersignClient, ProposedOp } from '../api/index.js'
-import { readStoredFlag, type FlagSource } from '../api/internal.js'
+import type { ProposedOp } from '../api/index.js'
+import { readFlagAt, readStoredFlag, type FlagSource } from '../api/internal.js'
 import type { ChangeRequest, FlagWord, TypedWord } from './change-request.js'
-import { mayQuote, readRestrictions } from './restrictions.js'
 
 type Warn = (text: string) => void
 
@@ -108,42 +99,6 @@ export function listedValueOf(stored: StoredFlag, { path, word, plain }: TypedWo
   throw badInput(`${path}: ${meaning.why}`, meaning.next)
 }
 
-/** A step is a copy of its flag, in a document that the flag's restrictions do not cover. Throws INPUT_INVALID. */
-export async function refuseRestrictedSteps(
-  client: Pick<CountersignClient, 'list'>,
-  path: string,
-): Promise<void> {
-  // A private cluster shows its standing approvals only to members.
-  const restrictions = (await readRestrictions(client)).filter((one) => !isPrivacy(one))
-  if (mayQuote(restrictions, [path], [standingPathOf('any')])) return
-  throw badInput(
-    `${path} is restricted, and a standing approval of its steps would show its rules to those who may not read them.`,
-    'Allow only its kill switch, and propose each percentage as an ordinary change.',
-  )
-}
-
-const readFlagOf = (source: FlagSource, path: string): ReturnType<typeof readStoredFlag> =>
-  readStoredFlag(source, flagOfRulesPath(path) ?? path)
-
-/** Returns the listed values with the same percentages of today's flag, or undefined if they are up to date. */
-export async function withCurrentSteps(
-  source: FlagSource,
-  allowed: AllowedValues,
-): Promise<AllowedValues | undefined> {
-  if (!('values' in allowed)) return undefined
-  const { path, values } = allowed
-  const steps = stepsAmong(path, values)
-  const stored = steps && (await readFlagOf(source, path))
-  if (stored?.path !== path || steps?.every((step) => isStepOf(path, step, stored.value)) !== false)
-    return undefined
-  const renewed = values.map((value) => {
-    const percent = steps.find((step) => step.value === value)?.percent
-    const word = `${percent ?? ''}%`
-    return percent === undefined ? value : listedValueOf(stored, { path, word, plain: word })
-  })
-  return { path, values: renewed }
-}
-
 /** Returns the path and word that would write exactly this value now. */
 export async function findFlagWord(
   source: FlagSource,
@@ -154,7 +109,7 @@ export async function findFlagWord(
   // A variant with another name could be read as a number or as JSON.
   if (word === undefined || !/^(?:[\d.]+%|(?!true$|false$|null$)[a-z][\w-]*)$/i.test(word))
     return undefined
-  const stored = await readFlagOf(source, path)
+  const stored = await readFlagAt(source, path)
   const meaning = stored?.path === path ? meaningOfWord(stored, word, word) : undefined
   const isSame = meaning?.kind === 'value' && canonicalText(meaning.value) === canonicalText(value)
   return isSame ? { path: flagOfRulesPath(path) ?? path, word } : undefined

@@ -42,14 +42,7 @@ export { prepareComment } from './prepare-comment.js'
 export { composeChange, wholeReason, type ComposedChange } from './compose-change.js'
 export { isDrillFolder, refuseProductionChange } from './drill.js'
 export { compareEnvironments, environmentsOf } from './environments.js'
-export {
-  findFlagWord,
-  listedValueOf,
-  readFlagFor,
-  refuseRestrictedSteps,
-  withCurrentSteps,
-  withFlagWords,
-} from './flag-words.js'
+export { findFlagWord, listedValueOf, readFlagFor, withFlagWords } from './flag-words.js'
 export { findPromotable, findPromotionTargets, type Candidate } from './promotable.js'
 export {
   checkPromotion,
@@ -132,3 +125,9 @@ export {
 } from './standing/terms.js'
 export { isDuration, jsonOrString, parseLasts, readTyped } from './typed-input.js'
 export { plainHistoryWarnings, replacesSecret } from './rotation.js'
+export {
+  planSwitches,
+  switchNameOf,
+  usualPercents,
+  type PlannedSwitch,
+} from './standing/flag-switches.js'

@@ -53,7 +53,7 @@ export async function tryVariants<Result extends { readonly outcome: CheckOutcom
 ): Promise<Tried<Result>> {
   const { ops, rollback } = opened.body
   const before = writtenBy(earlier, active)
-  const choices = choicesToTry(ops)
+  const choices = choicesToTry(ops, (path) => before.get(path))
   // A standing approval has many choices and lasts for months, so it is tried only with the values that stay.
   const ends = choices === undefined ? later : later.filter(({ isCertain }) => isCertain).slice(-1)
   const passes = ({ now, fault }: TriedWrites<Result>): boolean =>

@@ -26,7 +26,7 @@ export {
   rulesPathOf,
 } from './places.js'
 export { isForAll, onlyVariantOf, readRuled, withRules, type Ruled } from './ruled.js'
-export { atPercent, isStepOf, stepOf, stepsAmong, type Step } from './steps.js'
+export { isStepOf, stepOf, stepRulesOf, stepsAmong, type Step } from './steps.js'
 export { killVariantOf, toggleOf, type Toggle } from './toggle.js'
 export { User, type Context } from './user.js'
 export {
@@ -34,6 +34,7 @@ export {
   flagInValue,
   meaningOfWord,
   percentIn,
+  stepVariantOf,
   wordFor,
   type Meaning,
   type StoredFlag,

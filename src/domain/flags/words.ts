@@ -1,10 +1,11 @@
 /** Turns what a person types for a flag, such as `50%` or the name of a variant, into the value to store. */
 import { firstFew } from '../../base/wording.js'
+import { withShare } from '../../core/approval/index.js'
 import { canonicalText, type Json, type JsonObject } from '../../core/signing/index.js'
 import { hasVariants, readTargeted, type Targeted } from './flag.js'
 import { isUnderFlags, rulesPathOf } from './places.js'
-import { isForAll, onlyVariantOf, readRuled, withRules } from './ruled.js'
-import { atPercent, stepOf, stepRulesOf } from './steps.js'
+import { isForAll, onlyVariantOf, readRuled } from './ruled.js'
+import { stepOf, stepRulesOf } from './steps.js'
 
 export interface StoredFlag {
   /** The path that words write: that of the flag, or that of its rules if it is stored as a folder. */
@@ -12,6 +13,8 @@ export interface StoredFlag {
   /** The flag, or only its rules if it is stored as a folder. */
   readonly value: Json
   readonly flag: Targeted
+  /** The variant of its pre-approved steps. It is read only where the rules leave open what a percentage means. */
+  readonly stepVariant?: string
 }
 
 /** Returns the flag that one value is. A boolean under `flags/` counts as one with the variants `on` and `off`. */
@@ -34,10 +37,14 @@ export function percentIn(word: string): number | undefined {
   return digits === undefined ? undefined : Number(digits)
 }
 
-export type Meaning =
-  | { readonly kind: 'value'; readonly value: Json }
+export type Meaning = { readonly kind: 'value'; readonly value: Json } | Refused
+
+interface Refused {
   /** `unfit` is a plain value that the flag's readers do not expect. `refused` cannot be stored as it is meant. */
-  | { readonly kind: 'unfit' | 'refused'; readonly why: string; readonly next: string }
+  readonly kind: 'unfit' | 'refused'
+  readonly why: string
+  readonly next: string
+}
 
 /** `plain` is what the word means at any other path. It never guesses between two meanings. */
 export function meaningOfWord(stored: StoredFlag, word: string, plain: Json): Meaning {
@@ -55,7 +62,7 @@ export function meaningOfWord(stored: StoredFlag, word: string, plain: Json): Me
 }
 
 const asJson = 'Write the whole value as JSON.'
-const refused = (why: string, next: string): Meaning => ({ kind: 'refused', why, next })
+const refused = (why: string, next: string): Refused => ({ kind: 'refused', why, next })
 const isFolder = ({ value }: StoredFlag): boolean => Array.isArray(value)
 
 function ofVariant(stored: StoredFlag, variant: string): Meaning {
@@ -92,14 +99,27 @@ const typeOf = (value: Json): string =>
 const hasTypeOf = (variants: JsonObject, plain: Json): boolean =>
   Object.values(variants).some((value) => typeOf(value) === typeOf(plain))
 
-function ofPercent({ path, value, flag }: StoredFlag, percent: number): Meaning {
+function ofPercent(stored: StoredFlag, percent: number): Meaning {
   if (percent > 100) return refused('A percentage is at most 100.', 'Write one from 0% to 100%.')
-  const step = stepOf(path, value)
-  if (step !== undefined) return { kind: 'value', value: atPercent(step, percent) }
+  const variant = stepVariantOf(stored, percent)
+  if (typeof variant !== 'string') return variant
+  const value = withShare(stored.value, variant, percent)
+  return value === undefined
+    ? refused(`The flag has no variant ${variant} any more.`, asJson)
+    : { kind: 'value', value }
+}
+
+/** Returns the variant whose share a percentage sets, or why there is none. `percent` is only for the advice. */
+export function stepVariantOf(
+  { path, value, flag, stepVariant }: StoredFlag,
+  percent = 10,
+): string | Refused {
+  const known = stepOf(path, value)?.variant ?? stepVariant
+  if (known !== undefined) return known
   if (stepRulesOf(flag.rules).length > 1) {
     return refused(
       'Several rules of the flag have a percentage, so it is not clear which one is meant.',
-      `${asJson} A percentage alone needs exactly one rule with "percent" and without "match".`,
+      `${asJson} A percentage alone needs exactly one rule with a "percent" above 0 and without "match".`,
     )
   }
   const forAll = flag.rules.findIndex(isForAll)
@@ -116,8 +136,7 @@ function ofPercent({ path, value, flag }: StoredFlag, percent: number): Meaning 
       `Add the rule {"percent": ${percent}, "variant": "NAME"} to the flag first.`,
     )
   }
-  const rules = [...(readRuled(path, value)?.written ?? []), { percent, variant }]
-  return { kind: 'value', value: withRules(value, rules) }
+  return variant
 }
 
 /** Returns the word that may stand for a value. Only {@link meaningOfWord} can tell whether it does. */

@@ -352,9 +352,16 @@ export interface StandingView {
   /** The change that wrote it. A rejection of that change suspends it. */
   readonly changeId: Hex16
   readonly document: StandingApproval
-  /** `frozen`: a freeze covers some of its paths. `restored`: it is from before a restore. `quorum-lost`: its approval no longer satisfies the rules. */
+  /** `frozen`: a freeze covers some of its paths. `restored`: it is from before a restore. `quorum-lost`: its approval no longer satisfies the rules. `ended`: its flag was deleted. */
   readonly state:
-    'in-force' | 'used-up' | 'frozen' | 'suspended' | 'expired' | 'restored' | 'quorum-lost'
+    | 'in-force'
+    | 'used-up'
+    | 'frozen'
+    | 'suspended'
+    | 'expired'
+    | 'ended'
+    | 'restored'
+    | 'quorum-lost'
   /** Empty while it is in force. */
   readonly why: string
   readonly suspended?: {

@@ -3,12 +3,13 @@ import {
   allowsValue,
   spelledValues,
   standingWrittenBy,
+  withShare,
   type AllowedValues,
   type Op,
   type Path,
 } from '../../core/approval/index.js'
 import { firstFew } from '../../base/wording.js'
-import { canonicalText } from '../../core/signing/index.js'
+import { canonicalText, type Json } from '../../core/signing/index.js'
 import { wordFor } from '../flags/index.js'
 import { fitted } from './fitted.js'
 import { withoutPlainSecrets } from './security/plain-secrets.js'
@@ -17,14 +18,17 @@ import type { Finding, Subject, TriedChoice, TriedChoices } from './subject.js'
 /** Combinations of values that are tried for one standing approval. Exceeded: the top risk tier applies, and a runner fails its check. See docs/reference/limits.md#review-of-services. */
 export const triedChoicesMax = 128
 
-/** Returns undefined unless the ops write a standing approval with choices. */
-export function choicesToTry(ops: readonly Op[]): TriedChoices | undefined {
+/** Returns undefined unless the ops write a standing approval with choices. Steps are tried on the flags that `valueAt` gives. */
+export function choicesToTry(
+  ops: readonly Op[],
+  valueAt: (path: Path) => Json | undefined,
+): TriedChoices | undefined {
   const choices = standingWrittenBy(ops)?.choices
   if (choices === undefined) return undefined
   const tried: TriedChoice[] = []
   const untried = new Set<Path>()
   // The choices take turns, so that a large one cannot use up the limit.
-  const queue = choices.map(combinationsOf)
+  const queue = choices.map((choice) => combinationsOf(choice.map((one) => asListed(one, valueAt))))
   for (const combinations of queue) {
     const { done, value: next } = combinations.next()
     if (done === true) continue
@@ -34,6 +38,18 @@ export function choicesToTry(ops: readonly Op[]): TriedChoices | undefined {
     } else for (const { path } of next) untried.add(path)
   }
   return { tried, untried: [...untried] }
+}
+
+/** A flag that is not there yet has no steps to try. Its own change is reviewed with its rules. */
+function asListed(
+  allowed: AllowedValues,
+  valueAt: (path: Path) => Json | undefined,
+): AllowedValues {
+  if (!('percents' in allowed)) return allowed
+  const { path, variant, percents } = allowed
+  const flag = valueAt(path) ?? null
+  const steps = percents.map((percent) => withShare(flag, variant, percent))
+  return { path, values: steps.filter((step) => step !== undefined) }
 }
 
 function* combinationsOf([first, ...rest]: readonly AllowedValues[]): Generator<TriedChoice, void> {

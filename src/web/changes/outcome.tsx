@@ -1,5 +1,5 @@
 /** Shows how a change ended or when it took effect, with the verified receipt. */
-import { pathsOfStanding, restoreId } from '../../core/approval/index.js'
+import { restoreId } from '../../core/approval/index.js'
 import { keepsRunningText } from '../../domain/wording/documents/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import {
@@ -24,9 +24,7 @@ import { Words } from '../parts/phrases.js'
 import { Age } from '../parts/time.js'
 import { shortTimeText } from '../parts/units.js'
 import { linkTo } from '../routes.js'
-import { useValuesVersion } from '../settled.js'
 import { ApprovalState } from '../standing/approval-state.js'
-import { useOutdatedSteps } from '../standing/outdated-steps.js'
 import { ReceiptButton } from '../values/receipt-button.js'
 import { Obstacles } from './approvals.js'
 import type { OpenedChange } from './open-answer.js'
@@ -108,11 +106,9 @@ function LeftToDo({ id }: { readonly id: string }) {
 }
 
 function Switch({ approval }: { readonly approval: StandingView }) {
-  const paths = pathsOfStanding(approval.document)
-  const outdated = useOutdatedSteps([approval], paths, useValuesVersion())
   return (
     <p class="row">
-      <ApprovalState {...{ approval, outdated }} />
+      <ApprovalState approval={approval} />
       <a href={linkTo(['standing'], { q: approval.name })}>See its values</a>
     </p>
   )

@@ -67,7 +67,8 @@ export function ConfirmWish({
         </p>
         {entry?.rollout !== undefined && stages === 'none' && (
           <Notice tone="warn">
-            Setting a value that not all replicas have yet pauses its rollout.
+            Setting a value that not all replicas have yet pauses its rollout, unless that creates
+            the flag.
           </Notice>
         )}
         {overtaken.map((change) => (

@@ -11,7 +11,6 @@ import {
   type Targeted,
 } from '../../domain/flags/index.js'
 import type { StandingView } from '../../domain/queries/index.js'
-import type { OutdatedSteps } from '../standing/outdated-steps.js'
 
 /** A plain value counts as one of the `variants` that the flag had before its kill switch, given to all users. */
 export function flagNow(
@@ -34,23 +33,27 @@ export function takesPercent(path: string, value: Json): boolean {
 }
 
 /** Returns the paths that a switch of this flag may write. */
-export const pathsOfFlag = (path: string): readonly string[] => [path, rulesPathOf(path)]
+const pathsOfFlag = (path: string): readonly string[] => [path, rulesPathOf(path)]
 
 /** Returns what the approval allows for this flag by itself. */
-export function allowedFor(path: string, { document }: StandingView): readonly AllowedValues[] {
+export function allowedFor(
+  path: string,
+  { document, state }: StandingView,
+): readonly AllowedValues[] {
+  if (state === 'ended') return []
   return (document.choices ?? []).flatMap((choice) =>
     choice.length === 1 ? choice.filter((one) => pathsOfFlag(path).includes(one.path)) : [],
   )
 }
 
-export function approvedSteps(
-  path: string,
-  approvals: readonly StandingView[],
-  outdated: readonly OutdatedSteps[] = [],
-): readonly number[] {
+export function approvedSteps(path: string, approvals: readonly StandingView[]): readonly number[] {
   const steps = approvals
-    .filter(({ name }) => outdated.every((one) => one.name !== name))
     .flatMap((approval) => allowedFor(path, approval))
-    .flatMap((one) => ('values' in one ? (stepsAmong(one.path, one.values) ?? []) : []))
-  return [...new Set(steps.map(({ percent }) => percent))].sort((a, b) => a - b)
+    .flatMap((one) => {
+      if ('percents' in one) return one.percents
+      return 'values' in one
+        ? (stepsAmong(one.path, one.values) ?? []).map(({ percent }) => percent)
+        : []
+    })
+  return [...new Set(steps)].sort((a, b) => a - b)
 }

@@ -12,12 +12,10 @@ import { TwoSteps } from '../parts/two-steps.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo, type Query } from '../routes.js'
 import { useRefreshed, useSettled, useValuesVersion } from '../settled.js'
-import { NeedsRenewing } from '../standing/needs-renewing.js'
-import { useOutdatedSteps } from '../standing/outdated-steps.js'
 import { mayChoose, useStandingList } from '../standing/standing-list.js'
 import { ComposedProposal, type ComposedWrite } from '../values/composed-proposal.js'
 import { FlagControls } from './flag-controls.js'
-import { approvedSteps, flagNow, pathsOfFlag } from './flag-now.js'
+import { approvedSteps, flagNow } from './flag-now.js'
 import { FlagSwitches } from './flag-switches.js'
 import { NewFlag } from './new-flag.js'
 import { readFlag, type ReadFlag } from './read-flag.js'
@@ -108,7 +106,6 @@ function Panels({ path, value, stored, waiting }: ReadFlag & { readonly path: st
   const [edited, setEdited] = useState<ComposedWrite>()
   const approvals = standing.kind === 'ready' ? standing.value.approvals : undefined
   const usable = (approvals ?? []).filter((approval) => mayChoose(approval, person))
-  const outdated = useOutdatedSteps(approvals ?? [], pathsOfFlag(path), JSON.stringify(value))
   const [draft, setDraft] = useState<TriedDraft>()
   const flag = flagNow(path, value, stored?.flag.variants)
   const canSign = obstacle === null
@@ -135,9 +132,8 @@ function Panels({ path, value, stored, waiting }: ReadFlag & { readonly path: st
           >
             <FlagControls
               {...{ path, value, flag, canSign, wishing }}
-              steps={approvedSteps(path, usable, outdated)}
+              steps={approvedSteps(path, usable)}
             />
-            <NeedsRenewing outdated={outdated} />
             <Waiting changes={waiting} />
             {wishing.outcome}
           </Panel>

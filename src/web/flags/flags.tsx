@@ -16,12 +16,10 @@ import { Table, type Column } from '../parts/table.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
 import { PageLinks } from '../services/paged.js'
-import { NeedsRenewing } from '../standing/needs-renewing.js'
-import { useOutdatedSteps } from '../standing/outdated-steps.js'
 import { mayChoose, useStandingList } from '../standing/standing-list.js'
 import { useLive } from '../store.js'
 import { FlagControls } from './flag-controls.js'
-import { allowedFor, approvedSteps, flagNow, pathsOfFlag } from './flag-now.js'
+import { allowedFor, approvedSteps, flagNow } from './flag-now.js'
 import { useWish } from './use-wish.js'
 import { Waiting } from './waiting.js'
 
@@ -96,7 +94,6 @@ function FirstFlag() {
 }
 
 interface Powers {
-  readonly approvals: readonly StandingView[]
   /** The switches that this person can use. */
   readonly usable: readonly StandingView[]
   readonly canSign: boolean
@@ -186,7 +183,6 @@ function Cell({
   cell,
   others,
   isShared,
-  approvals,
   usable,
   canSign,
 }: {
@@ -197,7 +193,6 @@ function Cell({
 } & Powers) {
   const { path, environment, state, value = null, isRollingOut, waiting } = cell
   const wishing = useWish(path)
-  const outdated = useOutdatedSteps(approvals, pathsOfFlag(path), JSON.stringify(value))
   const hasSwitch = usable.some((approval) => allowedFor(path, approval).length > 0)
   const isMissing = state === 'unset' && waiting.length === 0
   const flags = flagsFolderOf(path) ?? ''
@@ -211,13 +206,12 @@ function Cell({
         <FlagControls
           {...{ path, value, canSign, wishing }}
           flag={flagNow(path, value)}
-          steps={approvedSteps(path, usable, outdated)}
+          steps={approvedSteps(path, usable)}
           linesMax={linesInCellMax}
         />
       ) : (
         <p class="quiet">{stateTexts[state]}</p>
       )}
-      <NeedsRenewing outdated={outdated} />
       <Waiting changes={waiting} />
       {wishing.outcome}
       <p class="flag-foot">
@@ -227,7 +221,7 @@ function Cell({
           <a href={linkTo(['flag'], { ...place, like: others[0]?.path })}>Add it here</a>
         )}
         {isRollingOut && <span class="tag">rolling out</span>}
-        {hasSwitch && outdated.length === 0 && <span class="tag">you have a switch</span>}
+        {hasSwitch && <span class="tag">you have a switch</span>}
       </p>
     </div>
   )

@@ -3,44 +3,39 @@ import { useState } from 'preact/hooks'
 import { isPath, isSystemPath } from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
 import { readCurrent, readStoredFlag } from '../../client/api/in-browser.js'
+import { planSwitches, readChoosers, usualPercents } from '../../client/changes/index.js'
 import type { Json } from '../../core/signing/index.js'
-import { flagsFolder, killVariantOf } from '../../domain/flags/index.js'
-import { flagStateTexts } from '../../domain/wording/documents/index.js'
+import { flagInValue, flagsFolder, killVariantOf } from '../../domain/flags/index.js'
 import { valueIn } from '../../domain/wording/review/index.js'
 import type { FlagsAnswer } from '../../server/api/admin/index.js'
 import { useAnswer } from '../http.js'
+import { useSigner } from '../keys/signer.js'
 import { nodeClient } from '../node-client.js'
 import { FailureNote } from '../parts/answered.js'
 import { Field, PageHeader, submitTo } from '../parts/layout.js'
 import { TwoSteps } from '../parts/two-steps.js'
 import { linkTo, type Query } from '../routes.js'
-import { useAttempt } from '../settled.js'
-import { ComposedProposal, type ComposedWrite } from '../values/composed-proposal.js'
+import { useAttempt, useSettled } from '../settled.js'
+import { NewFlagProposals, type FlagPlan } from './new-flag-proposals.js'
 
 export function NewFlag({ query }: { readonly query: Query }) {
   const [name, setName] = useState(query['name'] ?? '')
   const [folder, setFolder] = useState(query['folder'] ?? '')
-  const [write, setWrite] = useState<ComposedWrite>()
+  const [hasSwitches, setHasSwitches] = useState(true)
+  const [chooser, setChooser] = useState('')
+  const [plan, setPlan] = useState<FlagPlan>()
   const { attempt, failure } = useAttempt()
   const list = useAnswer<FlagsAnswer>('/flags')
   const folders = list.kind === 'ready' ? list.value.folders : []
-  const proposal = write && (
-    <ComposedProposal write={write} title={`Add the flag ${write.path}`}>
-      <p class="flag-summary">
-        The flag <code>{write.path}</code> starts so:{' '}
-        {flagStateTexts(write.path, write.value)?.join('. ')}.
-      </p>
-      <p>
-        <button type="button" class="plain" onClick={() => setWrite(undefined)}>
-          Back to its name
-        </button>
-      </p>
-    </ComposedProposal>
-  )
+  const proposal = plan && <NewFlagProposals plan={plan} back={() => setPlan(undefined)} />
   const submit = (): void =>
     attempt(async () => {
       const path = await findFreePath(folder.trim(), name.trim())
-      setWrite({ path, value: await firstValueLike(query['like']), seenRevision: 0 })
+      const value = await firstValueLike(query['like'])
+      if (hasSwitches && chooser === '') throw badInput('Choose who may use its switches.')
+      const flag = hasSwitches ? flagInValue(path, value) : undefined
+      const switches = flag ? await planSwitches(nodeClient, [flag], [chooser]) : []
+      setPlan({ write: { path, value, seenRevision: 0 }, switches })
     })
   return (
     <>
@@ -74,6 +69,18 @@ export function NewFlag({ query }: { readonly query: Query }) {
               <option key={one} value={one} />
             ))}
           </datalist>
+          <label class="choice">
+            <input
+              type="checkbox"
+              checked={hasSwitches}
+              onChange={() => setHasSwitches(!hasSwitches)}
+            />{' '}
+            With steps and a kill switch{' '}
+            <span class="quiet">
+              so that one person can set {usualPercents.join(', ')} %, or turn it off
+            </span>
+          </label>
+          {hasSwitches && <ChooserField {...{ chooser, setChooser }} />}
           {failure !== null && <FailureNote failure={failure} />}
           <p>
             <button type="submit" class="first">
@@ -83,6 +90,36 @@ export function NewFlag({ query }: { readonly query: Query }) {
         </form>
       </TwoSteps>
     </>
+  )
+}
+
+function ChooserField({
+  chooser,
+  setChooser,
+}: {
+  readonly chooser: string
+  readonly setChooser: (chooser: string) => void
+}) {
+  const found = useSettled(() => readChoosers(nodeClient), useSigner()?.keyId ?? '')
+  const { groups = [], people = [] } = found.kind === 'ready' ? found.value : {}
+  return (
+    <Field label="Who may use them">
+      <select value={chooser} onChange={({ currentTarget }) => setChooser(currentTarget.value)}>
+        <option value="">Choose …</option>
+        {groups.map((group) => (
+          <option key={`group:${group}`} value={`group:${group}`}>
+            Any member of {group}
+          </option>
+        ))}
+        {people
+          .filter(({ kind }) => kind !== 'service')
+          .map(({ id }) => (
+            <option key={`person:${id}`} value={`person:${id}`}>
+              {id}
+            </option>
+          ))}
+      </select>
+    </Field>
   )
 }
 

@@ -3,11 +3,8 @@ import { allowsValue } from '../../core/approval/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { percentIn } from '../../domain/flags/index.js'
 import { linkTo } from '../routes.js'
-import { useValuesVersion } from '../settled.js'
-import { NeedsRenewing } from '../standing/needs-renewing.js'
-import { useOutdatedSteps } from '../standing/outdated-steps.js'
 import { useStandingList } from '../standing/standing-list.js'
-import { allowedFor, approvedSteps, pathsOfFlag } from './flag-now.js'
+import { allowedFor, approvedSteps } from './flag-now.js'
 
 interface AdviceProps {
   readonly path: string
@@ -20,9 +17,7 @@ interface AdviceProps {
 export function SwitchAdvice({ path, wish, value, hadRules }: AdviceProps) {
   const standing = useStandingList()
   const approvals = standing.kind === 'ready' ? standing.value.approvals : []
-  const outdated = useOutdatedSteps(approvals, pathsOfFlag(path), useValuesVersion())
   if (standing.kind === 'waiting') return null
-  if (wish !== 'off' && outdated.length > 0) return <NeedsRenewing outdated={outdated} />
   const hasSwitch =
     percentIn(wish) === undefined
       ? approvals.flatMap((one) => allowedFor(path, one)).some((one) => allowsValue(one, value))

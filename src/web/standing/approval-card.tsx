@@ -18,13 +18,12 @@ import { shortTimeText } from '../parts/units.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
 import { nodeClient } from '../node-client.js'
-import { useAttempt, useRefreshed, useValuesVersion } from '../settled.js'
+import { useAttempt, useRefreshed } from '../settled.js'
 import { ActionButton } from './action-button.js'
 import { ApprovalState } from './approval-state.js'
-import { Choice, Current, type ChosenValue } from './choice.js'
-import { NeedsRenewing } from './needs-renewing.js'
-import { useOutdatedSteps } from './outdated-steps.js'
+import { Choice, Current, type ChosenValue, type SpelledValues } from './choice.js'
 import { signUse } from './sign-use.js'
+import { StepButtons } from './step-buttons.js'
 import { mayChoose } from './standing-list.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import { useAnswer } from '../http.js'
@@ -54,7 +53,6 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
     ])
     return { current: entries, warnings: value.warnings ?? [], arrival: arrivalTexts(value) }
   }, [version, clicks, signer?.keyId].join())
-  const outdated = useOutdatedSteps([approval], paths, useValuesVersion())
   const warning = standingWarning(approval, Date.now())
   const canSuspend =
     signer !== null &&
@@ -65,9 +63,8 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
     <section class="panel stack standing-card" aria-label={name}>
       <header>
         <h2>{name}</h2>
-        <ApprovalState {...{ approval, outdated }} />
+        <ApprovalState approval={approval} />
       </header>
-      <NeedsRenewing outdated={outdated} />
       <p>{standingText(document, shortTimeText)}</p>
       {stepsTexts({ ...document, choices }).map((text) => (
         <p key={text} class="quiet">
@@ -96,7 +93,6 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
                     choice={choice}
                     approval={approval}
                     current={current}
-                    outdated={outdated.map(({ path }) => path)}
                     reread={() => setClicks((count) => count + 1)}
                   />
                 ))}
@@ -109,7 +105,7 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
       <div class="standing-foot">
         <a href={linkTo(['changes', changeId])}>Approved by {escapeLine(approvers.join(', '))}</a>
         <div class="buttons">
-          {outdated.length === 0 && (
+          {state !== 'ended' && (
             <a
               class={warning === undefined ? 'button' : 'button first'}
               href={linkTo(['switch'], { renew: name })}
@@ -131,12 +127,10 @@ function UsableChoice({
   approval,
   choice,
   current,
-  outdated,
   reread,
 }: CardProps & {
   readonly choice: readonly AllowedValues[]
   readonly current: ReadonlyMap<string, EntryView>
-  readonly outdated: readonly string[]
   readonly reread: () => void
 }) {
   const { lasts, stages } = approval.document
@@ -153,20 +147,30 @@ function UsableChoice({
       setDone(await signUse({ approval, request, seen: current, signer }).finally(reread)),
     )
   }
+  const [first] = choice
   const isOffered = mayChoose(approval, signer?.person)
   const isRollingOut = choice.some(({ path }) => current.get(path)?.rollout !== undefined)
   return (
     <fieldset disabled={isBusy || obstacle !== null}>
-      <Choice
-        choice={choice}
-        current={current}
-        lasts={lasts}
-        outdated={outdated}
-        choose={isOffered ? choose : undefined}
-      />
+      {first !== undefined && 'percents' in first ? (
+        <StepButtons
+          steps={first}
+          entry={current.get(first.path)}
+          lasts={lasts}
+          choose={isOffered ? choose : undefined}
+        />
+      ) : (
+        <Choice
+          choice={choice.filter((one): one is SpelledValues => !('percents' in one))}
+          current={current}
+          lasts={lasts}
+          choose={isOffered ? choose : undefined}
+        />
+      )}
       {isOffered && isRollingOut && stages === 'none' && (
         <Notice tone="warn">
-          Setting a value that not all replicas have yet pauses its rollout.
+          Setting a value that not all replicas have yet pauses its rollout, unless that creates the
+          flag.
         </Notice>
       )}
       {/* This line always has text, so that no button below moves under a finger. */}

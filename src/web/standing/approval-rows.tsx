@@ -4,9 +4,7 @@ import type { StandingView } from '../../domain/queries/index.js'
 import { Panel } from '../parts/layout.js'
 import { shortTimeText } from '../parts/units.js'
 import { linkTo } from '../routes.js'
-import { useValuesVersion } from '../settled.js'
 import { ApprovalState } from './approval-state.js'
-import { useOutdatedSteps } from './outdated-steps.js'
 
 export function ApprovalRows({
   title,
@@ -20,7 +18,6 @@ export function ApprovalRows({
   /** The links then lead to the choices for this path. */
   readonly path?: string | undefined
 }) {
-  const outdated = useOutdatedSteps(approvals, path === undefined ? [] : [path], useValuesVersion())
   if (approvals.length === 0) return null
   return (
     <Panel
@@ -35,7 +32,7 @@ export function ApprovalRows({
           <li key={approval.name}>
             <p class="row">
               <a href={linkTo(['standing'], { q: path ?? approval.name })}>{approval.name}</a>
-              <ApprovalState {...{ approval, outdated }} />
+              <ApprovalState approval={approval} />
             </p>
             <p>{standingText(approval.document, shortTimeText)}</p>
           </li>

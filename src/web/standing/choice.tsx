@@ -1,12 +1,12 @@
 /** One choice of a standing approval: the current values, and the controls that set others. */
 import { useState } from 'preact/hooks'
-import { allowsValue, type AllowedValues } from '../../core/approval/index.js'
+import { allowsValue, type AllowedValues, type FlagSteps } from '../../core/approval/index.js'
 import {
   contentLine,
   isSameWritten,
   valueIn as valueOf,
 } from '../../domain/wording/review/index.js'
-import { hasVariants, isUnderFlags, readRuled, stepOf } from '../../domain/flags/index.js'
+import { hasVariants, isUnderFlags, readRuled } from '../../domain/flags/index.js'
 import {
   allowedText,
   flagStateTexts,
@@ -18,18 +18,18 @@ import type { Json } from '../../core/signing/index.js'
 import { submitTo } from '../parts/layout.js'
 import { linkTo } from '../routes.js'
 
+export type SpelledValues = Exclude<AllowedValues, FlagSteps>
+
 export interface ChosenValue {
   readonly path: string
   readonly value: Json
 }
 
 interface ChoiceProps {
-  readonly choice: readonly AllowedValues[]
+  readonly choice: readonly SpelledValues[]
   readonly current: ReadonlyMap<string, EntryView>
   /** How long a use lasts, if it ends by itself. */
   readonly lasts: string | undefined
-  /** The paths whose steps need renewing. */
-  readonly outdated: readonly string[]
   /** Undefined for a person who cannot use the approval. */
   readonly choose: ((values: readonly ChosenValue[]) => void) | undefined
 }
@@ -38,7 +38,7 @@ interface ChoiceProps {
  * Returns undefined for a value that no few words tell from the others. A step is named by its share only if the card
  * says what all steps have in common.
  */
-function shortText(allowed: AllowedValues, value: Json): string | undefined {
+function shortText(allowed: SpelledValues, value: Json): string | undefined {
   const isStep = listedFlagOf(allowed)?.isComplete === true
   const step = isStep ? stepText(allowed.path, value) : undefined
   if (step !== undefined) return step
@@ -81,14 +81,12 @@ function currentText({ path, content }: EntryView): string {
   return (value === undefined ? undefined : stepText(path, value)) ?? words ?? contentLine(content)
 }
 
-export function Choice({ choice, current, lasts, outdated, choose }: ChoiceProps) {
+export function Choice({ choice, current, lasts, choose }: ChoiceProps) {
   const [problem, setProblem] = useState<string | null>(null)
   // A value that only some units have can still be set for all.
   const isCurrent = ({ path, value }: ChosenValue): boolean =>
     current.get(path)?.rollout === undefined &&
     isSameWritten(current.get(path)?.content, { kind: 'value', value })
-  const isOutdated = ({ path, value }: ChosenValue): boolean =>
-    outdated.includes(path) && stepOf(path, value) !== undefined
   const submit = (given: FormData): void => {
     const values = choice.map((allowed) => ({ path: allowed.path, value: valueIn(given, allowed) }))
     const wrong = choice.find((allowed) => !allowsValue(allowed, valueIn(given, allowed)))
@@ -123,7 +121,7 @@ export function Choice({ choice, current, lasts, outdated, choose }: ChoiceProps
                     class="first"
                     name={only.path}
                     value={at}
-                    disabled={[isCurrent, isOutdated].some((is) => is({ path: only.path, value }))}
+                    disabled={isCurrent({ path: only.path, value })}
                   >
                     <span>
                       {isOnOrOff(only.path, value) ? (
@@ -176,7 +174,7 @@ export function Current({
   )
 }
 
-function ValueField({ allowed }: { readonly allowed: AllowedValues }) {
+function ValueField({ allowed }: { readonly allowed: SpelledValues }) {
   const label = `New value of ${allowed.path}`
   if (!('values' in allowed)) {
     const { path, min, max, type } = allowed
@@ -210,7 +208,7 @@ function ValueField({ allowed }: { readonly allowed: AllowedValues }) {
 }
 
 /** The form has the position of a listed value, or nothing if there is only one. An empty number gives null. */
-function valueIn(given: FormData, allowed: AllowedValues): Json {
+function valueIn(given: FormData, allowed: SpelledValues): Json {
   const typed = given.get(allowed.path)
   if ('values' in allowed) return allowed.values[Number(typed ?? 0)] ?? null
   if (typed === '') return null

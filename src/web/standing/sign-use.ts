@@ -1,14 +1,19 @@
 /** Signs a choice under a standing approval. It has no preview, which would cost a second touch of a passkey. */
+import { allowsValue } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { composeProposal, requestOfUse, type ProposalRequest } from '../../client/api/in-browser.js'
-import { stepOf } from '../../domain/flags/index.js'
-import { outdatedStepsReason } from '../../domain/wording/documents/index.js'
+import {
+  composeProposal,
+  readFlagAt,
+  requestOfUse,
+  type ProposalRequest,
+} from '../../client/api/in-browser.js'
+import { isStepOf, stepOf } from '../../domain/flags/index.js'
+import { listedFlagOf, outdatedStepsReason } from '../../domain/wording/documents/index.js'
 import type { EntryView, StandingView } from '../../domain/queries/index.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'
 import { nodeClient } from '../node-client.js'
 import { valueIn } from '../settled.js'
 import { withRequiredStages } from '../values/required-stages.js'
-import { findOutdatedSteps } from './outdated-steps.js'
 
 interface Use {
   readonly approval: StandingView
@@ -26,15 +31,24 @@ export async function signUse(use: Use): Promise<Submitted> {
   return valueIn(staged === undefined ? sent : await attempt(use, staged))
 }
 
-/** A button shows no difference, so it must not bring back rules that a flag has lost since its steps were approved. */
-async function refuseOutdatedSteps({ approval, request }: Use): Promise<void> {
-  const paths = request.ops.flatMap((op) =>
-    'value' in op && stepOf(op.path, op.value) !== undefined ? op.path : [],
-  )
-  const [outdated] = await findOutdatedSteps([approval], paths)
-  if (outdated === undefined) return
-  const why = outdatedStepsReason(outdated.name, outdated.path)
-  throw new CountersignError('NOT_COVERED', `Nothing was signed. ${why}`)
+/** A button shows no difference, so a copy of a flag must not bring back rules that the flag has lost since. */
+async function refuseOutdatedSteps({ approval: { name, document }, request }: Use): Promise<void> {
+  const listed = document.choices?.flat().filter((one) => 'values' in one) ?? []
+  for (const op of request.ops) {
+    const step = 'value' in op ? stepOf(op.path, op.value) : undefined
+    const isNamedByShare =
+      step !== undefined &&
+      listed.some(
+        (one) =>
+          one.path === op.path && allowsValue(one, step.value) && listedFlagOf(one) !== undefined,
+      )
+    const stored = isNamedByShare ? await readFlagAt(nodeClient, op.path) : undefined
+    if (step !== undefined && stored?.path === op.path && !isStepOf(step, stored.value))
+      throw new CountersignError(
+        'NOT_COVERED',
+        `Nothing was signed. ${outdatedStepsReason(name, op.path)}`,
+      )
+  }
 }
 
 async function attempt(

@@ -7,6 +7,8 @@ import {
   defaultPerDay,
   readChoosers,
   readStandingApprovals,
+  switchNameOf,
+  usualPercents,
   type NamedStanding,
   type TermOptions,
 } from '../../client/changes/index.js'
@@ -43,8 +45,8 @@ export async function readSubject({ path: asked, renew }: Query): Promise<Subjec
   const earlier = all.find(({ name }) => name === renew)
   if (renew !== undefined && earlier === undefined)
     throw badInput('There is no such switch, or it still waits for approval.')
-  const [only, other] = earlier?.document.choices?.flat() ?? []
-  const written = earlier === undefined ? asked : other === undefined ? only?.path : undefined
+  const [only, other] = new Set(earlier?.document.choices?.flat().map((one) => one.path))
+  const written = earlier === undefined ? asked : other === undefined ? only : undefined
   const path = written === undefined ? undefined : (flagOfRulesPath(written) ?? written)
   return {
     ...(path === undefined ? { current: undefined, flag: undefined } : await readValue(path)),
@@ -103,7 +105,7 @@ export function draftOf(subject: Subject, isKill: boolean): SwitchDraft {
   } = earlier?.document ?? {}
   return {
     kind,
-    steps: '0, 10, 50, 100',
+    steps: usualPercents.join(', '),
     values: typeof current === 'boolean' ? 'true, false' : '',
     by: [...groups.map((name) => `group:${name}`), ...people.map((id) => `person:${id}`)],
     until: earlier === undefined ? `${kind === 'kill' ? 90 : defaultDays}d` : '',
@@ -117,12 +119,7 @@ export function draftOf(subject: Subject, isKill: boolean): SwitchDraft {
 /** Returns a free name such as `prod-shop-checkout-kill`. */
 export function nameFor({ path = '', earlier, taken }: Subject, kind: Kind): string {
   if (earlier !== undefined) return earlier.name
-  const words = `${path.replace('/flags/', '/')}${kind === 'kill' ? '-kill' : ''}`
-  const slug = words.toLowerCase().replace(/[^a-z0-9]+/g, '-')
-  const base = slug.slice(4 - limits.idLengthMax).replace(/^-|-$/g, '') || 'switch'
-  let name = base
-  for (let count = 2; taken.includes(name); count++) name = `${base}-${count}`
-  return name
+  return switchNameOf(`${path}${kind === 'kill' ? '-kill' : ''}`, taken)
 }
 
 /** Throws INPUT_INVALID where `allow` would answer with the name of an option. */

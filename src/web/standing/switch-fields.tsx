@@ -84,7 +84,7 @@ function kindTexts({ flag: stored }: Subject): Readonly<Record<Kind, readonly [s
     ? 'turn it off'
     : `give all users ${escapeLine(flag ? killVariantOf(flag) : '')}`
   return {
-    kept: ['The same as before', flag ? "steps get the flag's current rules" : ''],
+    kept: ['The same as before', ''],
     steps: ['Steps', `set one of several percentages, or ${off}`],
     variants:
       toggle?.on === undefined ? ['Any variant', 'for all users'] : ['On and off', 'for all users'],

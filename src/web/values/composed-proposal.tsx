@@ -3,6 +3,7 @@ import type { ComponentChildren } from 'preact'
 import { titleOf } from '../../client/api/in-browser.js'
 import type { Json } from '../../core/signing/index.js'
 import { newEdit } from './edits.js'
+import type { Series } from './preview.js'
 import { ProposalForm } from './proposal-form.js'
 
 export interface ComposedWrite {
@@ -15,17 +16,19 @@ export interface ComposedWrite {
 export function ComposedProposal({
   write: { value, ...place },
   title,
+  series,
   children,
 }: {
   readonly write: ComposedWrite
   /** It is cut if it is too long. */
   readonly title: string
+  readonly series?: Series | undefined
   readonly children: ComponentChildren
 }) {
   const edit = { ...newEdit(place.path), ...place, isNew: false, text: JSON.stringify(value) }
   const fixed = { ops: [], asserts: [], dependsOn: [], title: titleOf({ reason: title }) ?? '' }
   return (
-    <ProposalForm fixed={fixed} edits={[edit]} isFixed>
+    <ProposalForm fixed={fixed} edits={[edit]} series={series} isFixed>
       {children}
     </ProposalForm>
   )

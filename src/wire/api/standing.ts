@@ -30,7 +30,7 @@ const document = custom<StandingApproval, Uint8Array>(
 
 export const standingState = named(
   'standing.state',
-  word('in-force', 'used-up', 'frozen', 'suspended', 'expired', 'restored', 'quorum-lost'),
+  word('in-force', 'used-up', 'frozen', 'suspended', 'expired', 'ended', 'restored', 'quorum-lost'),
 )
 
 export const standingApproval = message(() => v1.StandingApproval, {

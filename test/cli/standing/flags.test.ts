@@ -42,8 +42,9 @@ await t.test('steps and a kill switch are approved once, and used by one word', 
   const approval = await settle(allowSteps)
   for (const line of [`show ${approval}`, 'allow']) {
     const shown = (await said(line)).replace(/\s+/g, ' ')
-    t.match(shown, '0 %, 10 %, 50 % or 100 % of users, or false', line)
-    t.equal(shown.split('users with customer acme have it on').length, 2, 'the rest is said once')
+    t.match(shown, `on for 0 %, 10 %, 50 % or 100 % of users, or set ${flagPath} to false`, line)
+    t.match(shown, 'All else is as last approved, also after later changes of the flag', line)
+    t.notMatch(shown, 'acme', line)
   }
 
   const step = await said(`propose --set ${flagPath}=50%`)
@@ -128,40 +129,135 @@ await t.test('a boolean gets steps, and elsewhere a percentage stays a text', as
   }
 })
 
-await t.test('steps never bring back rules that were changed after their approval', async (t) => {
-  const { settle, said, use, json, cs, pass } = await flagTeam(
-    t,
-    onOff(customers('acme'), share(10)),
-  )
+await t.test('steps follow the rules of their flag, without a renewal', async (t) => {
+  const { settle, said, use, json } = await flagTeam(t, onOff(customers('acme'), share(10)))
   await settle(allowSteps)
-  const edit = await json(
-    'propose --title Globex',
-    ...set(onOff(customers('acme', 'globex'), share(10))),
-  )
-  const id = String(edit.result['changeId'])
-  const review = (await said(`approve ${id} --as bob`)).replace(/\s+/g, ' ')
-  t.match(review, 'Flag checkout: adds the customer globex.')
-  t.notMatch(review, '"variants"')
-  t.match(
-    review,
-    /standing approval checkout needs renewing after this change.*allow checkout --renew/,
-  )
-  await cs(`approve ${id} --as carol`)
-  await pass(20 * 60_000)
-  t.match(await said(`show ${id}`), 'Flag checkout: adds the customer globex.')
-
-  const outdated = {
+  const edited = set(onOff(customers('globex'), share(10)))
+  t.notMatch(await said('preview', ...edited), /renew/)
+  await settle('propose --title Globex', ...edited)
+  t.same(await use('50%'), onOff(customers('globex'), share(50)))
+  await use('off')
+  t.match((await json('propose', ...set(onOff(customers('acme'), share(10))))).error, {
     code: 'NOT_COVERED',
-    message: /need renewing.*countersign allow checkout --renew/,
-  }
-  t.match((await json(`propose --set ${flagPath}=50%`)).error, outdated)
-  t.equal(await use('off'), false, 'the kill switch still works')
-  t.match((await json(`propose --set ${flagPath}=50%`)).error, outdated)
-
-  const renewal = await settle('allow checkout --renew')
-  t.match((await said(`show ${renewal}`)).replace(/\s+/g, ' '), 'changes: adds the customer globex')
-  t.same(await use('50%'), onOff(customers('acme', 'globex'), share(50)))
+  })
+  t.same(await use('10%'), onOff(customers('globex'), share(10)))
 })
+
+await t.test(
+  'a percentage means the only share above 0 %, and then that of the steps',
+  async (t) => {
+    const { settle, use } = await flagTeam(t, colours(share(0, 'green'), share(10, 'red')))
+    await settle(`allow checkout --by developers --set ${flagPath}=0%,50%`)
+    t.same(await use('0%'), colours(share(0, 'green'), share(0, 'red')))
+    t.same(await use('50%'), colours(share(0, 'green'), share(50, 'red')))
+  },
+)
+
+await t.test('a flag with 10,000 customers has steps', async (t) => {
+  const many = customers(...Array.from({ length: 10_000 }, (_, at) => `customer-${at}`))
+  const { settle, use, json, write } = await flagTeam(t)
+  write('flag.json', JSON.stringify(onOff(many, share(10))))
+  await settle(`propose --title Flag --set-file ${flagPath}=flag.json`)
+  await settle(allowSteps)
+  await use('off')
+  t.equal(JSON.stringify(await use('50%')).length, JSON.stringify(onOff(many, share(50))).length)
+  t.match(JSON.stringify(await json(`get --verified ${flagPath}`)), '"percent":50')
+})
+
+await t.test('rules that were rolled back beneath the kill switch stay away', async (t) => {
+  const { settle, use, carry, said } = await flagTeam(t, onOff(share(10)))
+  await settle(allowSteps)
+  const edit = await carry(
+    'propose --title Edit --set /prod/shop/replicas=5',
+    ...set(onOff(customers('acme'), share(10))),
+  )
+  await use('100%')
+  await use('off')
+  t.match(await said(`rollback ${edit} --as bob`), 'ROLLED_BACK')
+  t.same(await use('50%'), onOff(share(50)))
+})
+
+await t.test('a flag, its steps and its kill switch take one command and one round', async (t) => {
+  const { said, use, json, settle, pass } = await flagTeam(t)
+  const create = async (): Promise<void> => {
+    const printed = await said(
+      'propose --title Flag --allow developers',
+      ...set(onOff(customers('acme'))),
+    )
+    const [, approve = ''] = /in one step: countersign (approve(?: \w+){3})\n/.exec(printed) ?? []
+    for (const person of ['bob', 'carol']) await said(`${approve} --as ${person}`)
+    await pass(20 * 60_000)
+  }
+  await create()
+  t.same(await use('10%'), onOff(customers('acme'), share(10)))
+  t.equal(await use('off'), false)
+  t.match(await said('allow'), /prod-shop-checkout-kill[^]*prod-shop-checkout-steps/)
+  t.match(
+    await said('propose --title Edit --allow developers', ...set(onOff(share(1)))),
+    'No switch was added',
+  )
+
+  t.match(
+    (await said(`preview --delete ${flagPath}`)).replace(/\s+/g, ' '),
+    /Deleting a flag ends its switches.*checkout-kill/,
+  )
+  await settle(`propose --title Done --delete ${flagPath}`)
+  t.match((await json(`propose --set ${flagPath}=false`)).error, {
+    message: /has ended for a flag that was deleted/,
+  })
+  await pass(29 * 86_400_000)
+  t.match(await said('allow'), 'ended, because its flag was deleted')
+  for (const line of ['allow', 'inbox']) t.notMatch(await said(line), /renew/i, line)
+  t.match(await said('allow --renew'), 'There is no renewal to propose.')
+  await create()
+  t.equal(await use('off'), false, 'a new flag of that name gets new switches')
+  t.match(
+    (await json('propose --title Other --allow developers --set /prod/shop/replicas=5')).error,
+    { code: 'USAGE' },
+  )
+})
+
+await t.test(
+  'steps that are copies work until the rules change, and a renewal makes them shares',
+  async (t) => {
+    const { settle, said, use, json, cs, pass } = await flagTeam(
+      t,
+      onOff(customers('acme'), share(10)),
+    )
+    const values = [...[10, 50].map((percent) => onOff(customers('acme'), share(percent))), false]
+    await settle(
+      'allow checkout --by developers --set',
+      `${flagPath}=${values.map((one) => JSON.stringify(one)).join()}`,
+    )
+    t.same(await use('50%'), values[1])
+    await use('10%')
+    await pass(20 * 60_000)
+    const edit = await json(
+      'propose --title Globex',
+      ...set(onOff(customers('acme', 'globex'), share(10))),
+    )
+    const id = String(edit.result['changeId'])
+    const review = (await said(`approve ${id} --as bob`)).replace(/\s+/g, ' ')
+    t.match(review, 'Flag checkout: adds the customer globex.')
+    t.notMatch(review, '"variants"')
+    t.match(review, /standing approval checkout needs renewing, because.*allow checkout --renew/)
+    await cs(`approve ${id} --as carol`)
+    await pass(20 * 60_000)
+    t.match(await said(`show ${id}`), 'Flag checkout: adds the customer globex.')
+
+    const outdated = {
+      code: 'NOT_COVERED',
+      message: /need renewing.*countersign allow checkout --renew/,
+    }
+    t.match((await json(`propose --set ${flagPath}=50%`)).error, outdated)
+    t.equal(await use('off'), false, 'the kill switch still works')
+    t.match((await json(`propose --set ${flagPath}=50%`)).error, outdated)
+
+    const renewal = await settle('allow checkout --renew')
+    t.match((await said(`show ${renewal}`)).replace(/\s+/g, ' '), 'on for 10 % or 50 % of users')
+    t.same(await use('50%'), onOff(customers('acme', 'globex'), share(50)))
+  },
+)
 
 await t.test('the end of a temporary change does not bring its rules back later', async (t) => {
   const { settle, use, carry, pass, valueOf } = await flagTeam(t, onOff(share(10)))
@@ -233,17 +329,13 @@ await t.test('a malformed flag is refused before anybody signs', async (t) => {
   )
 })
 
-await t.test(
-  'a restricted flag gets a kill switch, and no steps that would show its rules',
-  async (t) => {
-    const { settle, said } = await flagTeam(t, onOff(customers('acme'), share(10)))
-    await settle('propose --private')
-    await settle(allowSteps)
-    const readers = { paths: [flagPath], people: ['alice', 'bob', 'carol'], groups: [] }
-    await settle('propose --title Restrict', ...set(readers, '/sys/readers/flags'))
-    await settle('propose --title Later', ...set(onOff(customers('globex'), share(10))))
-    for (const line of [allowSteps.replace('checkout', 'other'), 'allow checkout --renew'])
-      t.match(await said(line), /INPUT_INVALID.*is restricted/, line)
-    t.match(await said(`allow kill --by developers --set ${flagPath}=off`), /^change \w+ +OPEN/m)
-  },
-)
+await t.test('a restricted flag has steps, which show nothing of it', async (t) => {
+  const { settle, said } = await flagTeam(t, onOff(customers('acme'), share(10)))
+  await settle('propose --private')
+  const readers = { paths: [flagPath], people: ['alice', 'bob', 'carol'], groups: [] }
+  await settle('propose --title Restrict', ...set(readers, '/sys/readers/flags'))
+  const approval = await settle(allowSteps)
+  t.notMatch(await said(`show ${approval} --json`), 'acme')
+  t.match(await said(`propose --set ${flagPath}=50%`), /^change \w+ +ACTIVE/m)
+  t.match(await said(`get --verified ${flagPath} --as alice`), /"percent": ?50/)
+})

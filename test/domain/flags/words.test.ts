@@ -86,13 +86,14 @@ await t.test('in a folder, the words write the rules', (t) => {
 
 await t.test('a step does not depend on the steps before it', (t) => {
   fc.assert(
-    fc.property(anyFlag, fc.nat(100), fc.nat(100), (flag, one, other) => {
+    // After 0 %, only a standing approval tells several shares apart.
+    fc.property(anyFlag, fc.integer({ min: 1, max: 100 }), fc.nat(100), (flag, one, other) => {
       const first = meaningOf(flag, `${one}%`)
       if (first?.kind !== 'value') return true
       const step = stepOf(flagPath, first.value)
       const [direct, later] = [flag, first.value].map((from) => meaningOf(from, `${other}%`))
       const isSame = JSON.stringify(direct) === JSON.stringify(later)
-      return isSame && step !== undefined && isStepOf(flagPath, step, flag)
+      return isSame && step !== undefined && isStepOf(step, flag)
     }),
     { numRuns: 500 },
   )

@@ -4,11 +4,13 @@ import {
   coversOps,
   durationMs,
   isId,
+  isStepOn,
   isSystemPath,
   mayUse,
   sharesPath,
   standingPrefix,
   standingWrittenBy,
+  stepsIn,
   type Group,
   type Id,
   type Op,
@@ -27,6 +29,7 @@ import type { ProposedOp } from '../messages.js'
 import { entriesAt } from '../current-entries.js'
 import type { CountersignClient } from '../types.js'
 import { titleOf, titleOfWrites, type ProposalRequest } from './request.js'
+import { readFlagAt, type FlagSource } from './stored-flag.js'
 
 export interface NamedStanding {
   readonly name: Id
@@ -55,7 +58,7 @@ export async function readStandingApprovals(
 
 /** A caller that shows the node's warning about outdated steps turns `namesOutdated` off. */
 export async function findUses<Request extends ProposalRequest>(
-  client: Pick<CountersignClient, 'get' | 'list'>,
+  client: FlagSource & Pick<CountersignClient, 'list'>,
   request: Request,
   person: Id,
   { namesOutdated = true } = {},
@@ -68,7 +71,7 @@ export async function findUses<Request extends ProposalRequest>(
   const misses: string[] = []
   for (const approval of near.sort((a, b) => rankOf(a.document) - rankOf(b.document))) {
     const { name, document } = approval
-    const ops = coveredOps(document, request.ops)
+    const ops = coveredOps(document, request.ops) ?? (await asStep(client, document, request.ops))
     const isNamed = await namesPerson(client, document, person)
     const miss = (why: string): number => misses.push(`The standing approval ${name} ${why}.`)
     const unfit = whyTermsDiffer(document, request)
@@ -83,7 +86,25 @@ export async function findUses<Request extends ProposalRequest>(
   return { uses, misses }
 }
 
-/** Reports whether the approval has the percentage that the op writes, but with other rules around it. */
+/** Returns the ops if they write one of the approval's shares, and alter nothing else in the flag. */
+async function asStep(
+  source: FlagSource,
+  approval: StandingApproval,
+  ops: readonly ProposedOp[],
+): Promise<readonly ProposedOp[] | undefined> {
+  const [op, other] = ops
+  if (op === undefined || !('value' in op) || other !== undefined) return undefined
+  // A kill switch must not wait for the flag's history.
+  const steps = stepsIn(approval).filter(
+    (one) => one.path === op.path && isStepOn(one, op.value, op.value),
+  )
+  const flag = steps.length === 0 ? undefined : await readFlagAt(source, op.path)
+  return flag?.path === op.path && steps.some((one) => isStepOn(one, flag.value, op.value))
+    ? ops
+    : undefined
+}
+
+/** Reports whether the approval has a copy with the percentage that the op writes, but with other rules around it. */
 function hasOutdatedStep({ choices = [] }: StandingApproval, op: ProposedOp): boolean {
   const wanted = 'value' in op ? stepOf(op.path, op.value) : undefined
   if (wanted === undefined) return false
@@ -93,7 +114,7 @@ function hasOutdatedStep({ choices = [] }: StandingApproval, op: ProposedOp): bo
       one.path === op.path && 'values' in one ? (stepsAmong(one.path, one.values) ?? []) : [],
     )
     .filter(({ percent }) => percent === wanted.percent)
-  return steps.length > 0 && !steps.some((step) => isStepOf(op.path, step, wanted.value))
+  return steps.length > 0 && !steps.some((step) => isStepOf(step, wanted.value))
 }
 
 /** A choice needs nobody else, and one without `lasts` adds no end that the author has not asked for. */

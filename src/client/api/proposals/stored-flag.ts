@@ -1,15 +1,19 @@
 /** Reads the flag that a word such as `50%` is applied to. */
 import { CountersignError } from '../../../base/errors.js'
+import { ignoring } from '../../../base/failures.js'
+import { standingPrefix, standingWrittenBy, stepsIn } from '../../../core/approval/index.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 import {
   flagInFolder,
   flagInValue,
+  flagOfRulesPath,
   hasVariants,
   isUnderFlags,
   joinFolder,
   onlyVariantOf,
   readRuled,
   rulesPathOf,
+  stepRulesOf,
   type StoredFlag,
 } from '../../../domain/flags/index.js'
 import type { EntryView, HistoryView } from '../../../domain/queries/index.js'
@@ -18,7 +22,7 @@ import { entriesAt } from '../current-entries.js'
 import type { CountersignClient } from '../types.js'
 import type { FolderSource } from './skipped-stages.js'
 
-export type FlagSource = Pick<CountersignClient, 'get' | 'history'> & FolderSource
+export type FlagSource = Pick<CountersignClient, 'get' | 'history' | 'getChange'> & FolderSource
 
 export interface CurrentFlag extends StoredFlag {
   /** The revision of `path` that was read. */
@@ -28,8 +32,8 @@ export interface CurrentFlag extends StoredFlag {
 /** Values of the flags that are stored as folders, read for one change. Exceeded: the rest is not checked. Unlisted. See docs/reference/limits.md#reviewing-a-change. */
 export const flagValuesMax = 5000
 
-/** A kill switch may be used many times in a row. */
-const writesReadMax = 200
+/** A kill switch may be used many times in a row. Most searches end early, and each write has the whole flag. */
+const writesRead = [8, 200]
 
 /**
  * After a pre-approved kill switch, this is the flag as it was before. After one that approvers have signed by itself,
@@ -39,6 +43,32 @@ export async function readStoredFlag(
   source: FlagSource,
   path: string,
   { looksBack = true } = {},
+): Promise<CurrentFlag | undefined> {
+  const stored = await readFlag(source, path, looksBack)
+  if (stored === undefined || !looksBack || stepRulesOf(stored.flag.rules).length < 2) return stored
+  const { value: entries = [] } = (await source.list?.(standingPrefix)) ?? {}
+  const steps = entries
+    .flatMap((entry) => standingWrittenBy([{ ...entry.content, path: entry.path }]) ?? [])
+    .flatMap(stepsIn)
+    .filter((one) => one.path === stored.path)
+  const [stepVariant, other] = new Set(steps.map(({ variant }) => variant))
+  const isShared = stored.flag.rules.some(
+    ({ percent = 0, match }) => percent > 0 && match.length === 0,
+  )
+  // After the step to 0 %, only its standing approval tells which rule that was.
+  return stepVariant === undefined || other !== undefined || isShared
+    ? stored
+    : { ...stored, stepVariant }
+}
+
+/** Takes the path that a step writes. */
+export const readFlagAt = (source: FlagSource, path: string): Promise<CurrentFlag | undefined> =>
+  readStoredFlag(source, flagOfRulesPath(path) ?? path)
+
+async function readFlag(
+  source: FlagSource,
+  path: string,
+  looksBack: boolean,
 ): Promise<CurrentFlag | undefined> {
   const entry = (await entriesAt(source, [path])).get(path)
   if (entry === undefined) return isUnderFlags(path) ? readFolderFlag(source, path) : undefined
@@ -93,20 +123,48 @@ async function valueBeforeSwitches(
   path: string,
   isSwitch: (value: Json) => boolean,
 ): Promise<Json | undefined> {
-  const { value: writes } = await source.history(path, { limit: writesReadMax })
+  let found: Search = { value: undefined, isSure: false }
+  for (const limit of writesRead) {
+    const { value: writes } = await source.history(path, { limit })
+    found = await searchWrites(source, writes, { isSwitch, isWhole: writes.length < limit })
+    if (found.isSure) break
+  }
+  return found.value
+}
+
+interface Search {
+  readonly value: Json | undefined
+  /** False if earlier writes could give another value. */
+  readonly isSure: boolean
+}
+
+async function searchWrites(
+  source: FlagSource,
+  writes: readonly HistoryView[],
+  { isSwitch, isWhole }: { readonly isSwitch: (value: Json) => boolean; readonly isWhole: boolean },
+): Promise<Search> {
   const textOf = ({ content }: HistoryView): string => canonicalText([valueIn(content) ?? null])
+  const [newest] = writes
   let restored: string | undefined
+  let step: Json | undefined
   for (const write of writes) {
     // A rollback or an end has restored an earlier write. What it has undone must not count.
     if (restored !== undefined && textOf(write) !== restored) continue
     const value = valueIn(write.content)
-    if (value === undefined || !isSwitch(value)) return value
+    if (value === undefined) return { value: step, isSure: true }
     const isRestoring = write.author === '' || write.isEnd === true
-    if (!isRestoring && write.standing === undefined) return value
     restored = isRestoring ? textOf(write) : undefined
+    if (isRestoring || write.standing !== undefined) step ??= isSwitch(value) ? undefined : value
+    else if (write !== newest && (await isUndone(source, write))) step = undefined
+    else return { value: step ?? value, isSure: true }
   }
   // The current value is the safe answer if the search has not reached the first write.
-  const [newest] = writes
-  const isCut = restored !== undefined || writes.length === writesReadMax
-  return isCut && newest !== undefined ? valueIn(newest.content) : undefined
+  const isCut = restored !== undefined || !isWhole
+  return { value: step ?? (isCut ? valueIn(newest?.content) : undefined), isSure: isWhole }
+}
+
+/** A rollback or an end writes nothing where a switch lies on top, so the history does not show it. */
+async function isUndone(source: FlagSource, { changeId }: HistoryView): Promise<boolean> {
+  const change = (await source.getChange(changeId).catch(ignoring('NOT_A_READER')))?.value
+  return change?.state === 'ROLLED_BACK' || change?.end?.state === 'ended'
 }

@@ -4,14 +4,15 @@ import {
   isPath,
   type AllowedValues,
   type ArtifactForm,
+  type FlagSteps,
 } from '../../../core/approval/index.js'
 import { badInput, usage } from '../../../base/failures.js'
 import { readCurrent } from '../../api/index.js'
-import { percentIn, type StoredFlag } from '../../../domain/flags/index.js'
+import { percentIn, stepVariantOf, type StoredFlag } from '../../../domain/flags/index.js'
 import { mapInGroups } from '../../../base/map-in-groups.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../../core/signing/index.js'
 import type { ClusterReads } from '../../api/internal.js'
-import { listedValueOf, readFlagFor, refuseRestrictedSteps } from '../flag-words.js'
+import { listedValueOf, readFlagFor } from '../flag-words.js'
 import { jsonOrString } from '../typed-input.js'
 
 /** The cluster, and where remarks on the terms go. */
@@ -43,10 +44,7 @@ export async function readChoices(
   const flags = new Map(
     await mapInGroups(paths, async (path) => {
       const words = typed.flat().flatMap(([at, text]) => (at === path ? wordsIn(text) : []))
-      const flag = await readFlagFor(client, path, words)
-      if (flag !== undefined && words.some((word) => percentIn(word) !== undefined))
-        await refuseRestrictedSteps(client, flag.path)
-      return [path, flag] as const
+      return [path, await readFlagFor(client, path, words)] as const
     }),
   )
   for (const path of paths.filter((one) => !entries.has(one) && flags.get(one) === undefined)) {
@@ -60,16 +58,20 @@ export async function readChoices(
       'Change it with `countersign propose --seal`.',
     )
   }
-  return typed.map((settings) => {
+  return typed.flatMap((settings) => {
     if (settings.length === 0 || new Map(settings).size < settings.length) {
       throw usage(
         'An alternative names each of its paths once.',
         'Give each alternative a --choice of its own.',
       )
     }
-    return settings
-      .map(([path, text]) => parseAllowed(path, text, currentAt(path), flags.get(path)))
-      .sort((a, b) => compareCodeUnits(a.path, b.path))
+    const items = settings.flatMap(([path, text]) =>
+      parseAllowed(path, text, currentAt(path), flags.get(path)),
+    )
+    if (settings.length === 1) return items.map((item) => [item])
+    if (items.some((item) => 'percents' in item))
+      throw usage('The steps of a flag cannot go with other paths.', 'Give them with --set.')
+    return [items.sort((a, b) => compareCodeUnits(a.path, b.path))]
   })
 }
 
@@ -81,10 +83,13 @@ function parseAllowed(
   text: string,
   current: Json | undefined,
   flag: StoredFlag | undefined,
-): AllowedValues {
+): readonly AllowedValues[] {
   const [, from, to] = /^\s*(-?\d+(?:\.\d+)?)\s*\.\.\s*(-?\d+(?:\.\d+)?)\s*$/.exec(text) ?? []
-  if (from !== undefined && to !== undefined) return parseRange(path, from, to, current)
-  const values = wordsIn(text).map((word) => {
+  if (from !== undefined && to !== undefined) return [parseRange(path, from, to, current)]
+  const shares =
+    flag === undefined ? [] : wordsIn(text).filter((word) => percentIn(word) !== undefined)
+  const others = wordsIn(text).filter((word) => !shares.includes(word))
+  const values = others.map((word) => {
     const plain = jsonOrString(word)
     // JSON means itself, as far as the path takes it. A flag in a folder has no path for a whole value.
     const isJson =
@@ -96,10 +101,21 @@ function parseAllowed(
       ? parseValue(path, word, current)
       : listedValueOf(flag, { path, word, plain })
   })
-  return {
+  const listed = {
     path: flag?.path ?? path,
     values: [...new Map(values.map((one) => [canonicalText(one), one])).values()],
   }
+  if (flag === undefined || shares.length === 0) return [listed]
+  return [parseSteps(flag, path, shares), ...(values.length > 0 ? [listed] : [])]
+}
+
+function parseSteps(flag: StoredFlag, path: string, words: readonly string[]): FlagSteps {
+  // This refuses a word that `propose` would refuse.
+  for (const word of words) listedValueOf(flag, { path, word, plain: word })
+  const variant = stepVariantOf(flag)
+  if (typeof variant !== 'string') throw badInput(`${path}: ${variant.why}`, variant.next)
+  const percents = new Set(words.flatMap((word) => percentIn(word) ?? []))
+  return { path: flag.path, variant, percents: [...percents] }
 }
 
 function parseRange(

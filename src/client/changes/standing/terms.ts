@@ -1,6 +1,7 @@
 /** Turns what a person asks for into the document of a standing approval. The options are those of `allow`. */
 import {
   documentsIn,
+  features,
   limits,
   spelledValues,
   type AllowedValues,
@@ -9,19 +10,19 @@ import {
 } from '../../../core/approval/index.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import { CountersignError } from '../../../base/errors.js'
-import { badInput, ignoreFailure, usage } from '../../../base/failures.js'
-import { mapInGroups } from '../../../base/map-in-groups.js'
+import { badInput, usage } from '../../../base/failures.js'
 import { splitList } from '../../../base/text.js'
 import {
   refusalOfSecrets,
   refuseMalformedFlags,
+  requireLevel,
   type ClusterReads,
   type NamedStanding,
 } from '../../api/internal.js'
 import { messageLifeMs } from '../../api/index.js'
 import { momentText, parseMoment } from '../../../domain/formats/index.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
-import { refuseRestrictedSteps, withCurrentSteps } from '../flag-words.js'
+import { stepsAmong } from '../../../domain/flags/index.js'
 import { isDuration, parseLasts } from '../typed-input.js'
 import { parseForm, readChoices, type ChoiceOptions, type TermsAccess } from './choices.js'
 import { parseTime } from '../../../base/time-text.js'
@@ -50,11 +51,23 @@ export async function readTerms(
   options: TermOptions,
   earlier: NamedStanding | undefined,
 ): Promise<StandingApproval> {
+  const allowed = await readAllowed(access, options, earlier?.document)
+  return withTerms(access.client, allowed, options, earlier)
+}
+
+/** Adds who may use these choices or forms, and for how long. */
+export async function withTerms(
+  client: ClusterReads,
+  allowed: Pick<StandingApproval, 'choices' | 'forms'>,
+  options: TermOptions,
+  earlier?: NamedStanding,
+): Promise<StandingApproval> {
   const kept = earlier?.document
-  const allowed = await readAllowed(access, options, kept)
+  if (allowed.choices?.flat().some((one) => 'percents' in one))
+    await requireLevel(client, features.flagSteps)
   const hasForms = allowed.forms !== undefined
   const { people, groups } =
-    options.by === undefined && kept ? kept : await findChoosers(access.client, options.by ?? [])
+    options.by === undefined && kept ? kept : await findChoosers(client, options.by ?? [])
   if (hasForms && (groups.length > 0 || options.stages === false)) {
     throw usage(
       'A form is for named pipelines, and their changes keep the required stages.',
@@ -63,7 +76,7 @@ export async function readTerms(
   }
   const perDay = options.perDay ?? kept?.perDay ?? defaultPerDay
   if (perDay > limits.usesPerDayMax) throw usage(`--per-day is at most ${limits.usesPerDayMax}.`)
-  const until = await readUntil(access.client, options.until, earlier)
+  const until = await readUntil(client, options.until, earlier)
   return {
     people,
     groups,
@@ -87,8 +100,9 @@ async function readAllowed(
     throw usage('--form cannot go with --set or --choice.', 'Make two standing approvals.')
   }
   if (!hasChoices) {
+    // Renewing several at once alters no terms.
     if (kept?.choices !== undefined)
-      return { choices: await keptChoices(access, kept.choices, options) }
+      return { choices: options.renew ? withoutCopies(access, kept.choices) : kept.choices }
     if (kept !== undefined) return definedFields(kept, ['forms'])
     throw usage('Nothing to allow was given.', 'Add --set PATH=VALUES, --choice or --form.')
   }
@@ -119,29 +133,23 @@ async function refuseMalformedChoice(
 
 type Choices = NonNullable<StandingApproval['choices']>
 
-/** A step has all rules of its flag, so its renewal would otherwise approve rules that have been replaced. */
-async function keptChoices(
-  { client, warn, note }: TermsAccess,
-  kept: Choices,
-  { renew }: TermOptions,
-): Promise<Choices> {
-  const renewed = async (allowed: AllowedValues): Promise<AllowedValues> => {
-    if (renew === undefined) {
-      // A renewal on the same terms may be what keeps a kill switch working, so nothing here may stop it.
-      const outdated = await withCurrentSteps(client, allowed).catch(ignoreFailure)
-      if (outdated !== undefined)
-        warn(
-          `The steps of ${allowed.path} keep its earlier rules. To give them today's rules, renew their standing approval by name.`,
-        )
-      return allowed
+/** Below feature level 19, each step was a copy of its flag. Those would keep rules that the flag has lost since. */
+function withoutCopies({ note }: TermsAccess, kept: Choices): Choices {
+  return kept.flatMap((choice): Choices => {
+    const [only, other] = choice
+    if (only === undefined || !('values' in only) || other !== undefined) return [choice]
+    const { path, values } = only
+    const steps = stepsAmong(path, values) ?? []
+    if (steps[0] === undefined) return [choice]
+    note(`The steps of ${path} will follow the flag's rules. Replicas and edges need 0.7 for that.`)
+    const shares = {
+      path,
+      variant: steps[0].variant,
+      percents: steps.map(({ percent }) => percent),
     }
-    const current = await withCurrentSteps(client, allowed)
-    if (current === undefined) return allowed
-    await refuseRestrictedSteps(client, allowed.path)
-    note(`The steps of ${allowed.path} get today's rules.`)
-    return current
-  }
-  return mapInGroups(kept, (choice) => mapInGroups(choice, renewed))
+    const rest = values.filter((value) => !steps.some((step) => step.value === value))
+    return rest.length === 0 ? [[shares]] : [[shares], [{ path, values: rest }]]
+  })
 }
 
 /** Returns the groups and the active people, which are those that a standing approval can name. */

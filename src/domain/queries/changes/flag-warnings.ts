@@ -1,4 +1,4 @@
-/** Warns signers of a flag that an older client has left malformed, and of approved steps that a change outdates. */
+/** Warns signers of a flag that an older client has left malformed, of copied steps that a change outdates, and of switches that it ends. */
 import {
   everyMember,
   isRestrictedBy,
@@ -6,6 +6,9 @@ import {
   type Op,
   type Path,
 } from '../../../core/approval/index.js'
+import { firstFew } from '../../../base/wording.js'
+import { hasFeature } from '../../../core/approval/bodies/features.js'
+import { deletedBy, flagsDeletedBy } from '../../../core/state-machine/standing/deleted-flags.js'
 import { sortedIds } from '../../../core/approval/governed.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
@@ -36,6 +39,7 @@ export function warnOfFlags(context: ReadContext, change: ChangeRow): readonly s
   return [
     ...warnOfMalformed(state, flags, written).slice(0, warningsMax),
     ...(target === undefined ? warnOfSteps(state, new Map([...inline, ...written])) : []),
+    ...(change.activation === undefined ? warnOfEnded(state, ops) : []),
   ]
 }
 
@@ -82,7 +86,21 @@ function pathsUnder({ writeIndex }: State, folder: string, most: number): readon
   return paths
 }
 
-/** A step is a whole value, so it keeps the rules that the flag had when it was approved. */
+function warnOfEnded(state: State, ops: readonly Op[]): readonly string[] {
+  const deleted = deletedBy(ops)
+  if (deleted.size === 0 || !hasFeature(state.governance, 'flagSwitches')) return []
+  const names = [...state.governance.standing].flatMap(([name, document]) =>
+    document.until > state.logTime && flagsDeletedBy(state, document, deleted).length > 0
+      ? name
+      : [],
+  )
+  if (names.length === 0) return []
+  return [
+    `Deleting a flag ends its switches, even if the deletion is rolled back: ${firstFew(sortedIds(names), warningsMax)}.`,
+  ]
+}
+
+/** Below feature level 19 a step was a whole value, so it keeps the rules that the flag had when it was approved. */
 function warnOfSteps({ governance, logTime }: State, written: KnownValues): readonly string[] {
   return sortedIds(governance.standing.keys()).flatMap((name) => {
     const document = governance.standing.get(name)
@@ -92,9 +110,9 @@ function warnOfSteps({ governance, logTime }: State, written: KnownValues): read
       const ruled = readRuled(allowed.path, value)
       if (value === undefined || ruled === undefined || !('values' in allowed)) return false
       const [step] = stepsAmong(allowed.path, allowed.values) ?? []
-      return step && onlyVariantOf(ruled) === undefined && !isStepOf(allowed.path, step, value)
+      return step && onlyVariantOf(ruled) === undefined && !isStepOf(step, value)
     })
     if (outdated === undefined) return []
-    return `The standing approval ${name} needs renewing after this change, because its percentages were approved with the earlier rules of ${outdated.path}. Until then, anybody who may use it can put those rules back without a review. Once this change is active: ${renewalCommand(name)}`
+    return `The standing approval ${name} needs renewing, because its percentages were approved with the earlier rules of ${outdated.path}. Until then, anybody who may use it can put those rules back without a review. A renewal gives it steps that follow the flag's rules: ${renewalCommand(name)}`
   })
 }

@@ -200,6 +200,7 @@ function* activityOf(
   // The list is cut short, which must not hide a switch that needs a renewal.
   const standing = activity.standing
     .under(places)
+    .filter(({ state }) => state !== 'ended')
     .toSorted(
       (a, b) =>
         Number(a.state === 'in-force') - Number(b.state === 'in-force') ||

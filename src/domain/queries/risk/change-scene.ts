@@ -129,7 +129,9 @@ export function sceneOf(current: () => ReadContext, of: Hex16 | Command): Change
   const writesOf = (ops: readonly Op[]): Writes =>
     new Map(ops.map((op) => [op.path, contentAfter(op, parts)]))
   const before = rightsNow(state)
-  const choices = choicesToTry(body.ops)
+  const choices = choicesToTry(body.ops, (path) =>
+    filterFor(current, everyMember).sees(path) ? state.valueAt(path) : undefined,
+  )
   return {
     digest,
     stateMark: `${state.writeIndex.latestActivations(1)[0] ?? ''} ${state.changeIndex.underReview.size}`,

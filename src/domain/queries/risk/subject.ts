@@ -92,7 +92,8 @@ export function safeguardsOf(
   body: ProposeBody,
   { rules, terms }: Pick<BindingRules, 'rules' | 'terms'>,
 ): Safeguards {
-  const chosen = choicesToTry(body.ops)?.tried.flat()
+  // Only the paths count here, so any flag stands for that of a step.
+  const chosen = choicesToTry(body.ops, () => [])?.tried.flat()
   // A standing approval is guarded by what will guard its uses.
   if (chosen !== undefined) {
     const ops = [...new Map(chosen.map((op) => [op.path, op])).values()]
@@ -212,7 +213,8 @@ function* subjectOf(
     .filter((other) => other.changeId !== proposal.replaced?.changeId)
     .map((other) => filter.titled({ ...other, paths: other.paths.filter(filter.sees) }))
     .filter(({ paths }) => paths.length > 0)
-  const choices = choicesToTry(ops)
+  // A step of a restricted flag is tried without its rules.
+  const choices = choicesToTry(ops, (path) => (filter.sees(path) ? state.valueAt(path) : []))
   const chosenOps = [...new Map(choices?.tried.flat().map((op) => [op.path, op])).values()]
   const restricted = chosenOps.map(({ path }) => path).filter((path) => !filter.sees(path))
   const chosen = yield* editsOf(

@@ -70,7 +70,7 @@ function standingView(context: ReadContext, standing: Standing, nowMs: Ms): Stan
     ? whyFrozen(freezes, effectOfStanding(document, governance), now)
     : undefined
   const readable = readableChoices(document, governance)
-  const isStopped = suspended?.why === 'person' || now >= document.until
+  const isStopped = suspended?.why === 'person' || now >= document.until || state === 'ended'
   const suspenders = new Set(
     isStopped
       ? []
@@ -131,5 +131,7 @@ function stateOf(refusal: Refusal | null): StandingView['state'] {
   if (refusal === null) return 'in-force'
   if (refusal.code === 'QUOTA_EXCEEDED') return 'used-up'
   const why = refusal.details?.['why']
-  return why === 'expired' || why === 'restored' || why === 'suspended' ? why : 'quorum-lost'
+  return why === 'expired' || why === 'ended' || why === 'restored' || why === 'suspended'
+    ? why
+    : 'quorum-lost'
 }

@@ -29,6 +29,7 @@ import { findReplaced } from '../../../core/state-machine/stages/replacement.js'
 import {
   checkStillApproved,
   findStanding,
+  hasEnded,
   type Standing,
 } from '../../../core/state-machine/standing/in-force.js'
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
@@ -86,7 +87,9 @@ function findUsable(state: State, name: Id): Standing | undefined {
   const standing = findStanding(state, name)
   if (standing === undefined || standing.document.until <= state.logTime) return undefined
   const { change } = standing
-  return change.suspended === undefined && checkSameEpoch(state, change) === null
+  return !hasEnded(standing) &&
+    change.suspended === undefined &&
+    checkSameEpoch(state, change) === null
     ? standing
     : undefined
 }

@@ -7,7 +7,6 @@ import {
 } from '../../../core/approval/index.js'
 import { firstFew } from '../../../base/wording.js'
 import type { Json } from '../../../core/signing/index.js'
-import { atPercent, stepsAmong } from '../../flags/index.js'
 import {
   compareFields,
   isSame,
@@ -16,7 +15,7 @@ import {
   type Sides,
   type Wording,
 } from './compare-fields.js'
-import { compareSteps, listedFlagOf, type ListedFlag } from './flags/listed-flags.js'
+import { listedFlagOf, listedStepsOf, type ListedFlag } from './flags/listed-flags.js'
 import {
   clause,
   counted,
@@ -50,7 +49,7 @@ function restsOf(choices: readonly Choice[], style: FlagStyle): readonly string[
 }
 
 const flagIn = (allowed: AllowedValues, { isFlagAsJson }: FlagStyle): ListedFlag | undefined =>
-  isFlagAsJson === true ? undefined : listedFlagOf(allowed)
+  isFlagAsJson === true && 'values' in allowed ? undefined : listedFlagOf(allowed)
 
 export function powerText(approval: StandingApproval, style: FlagStyle = {}): string {
   const how = approval.forms === undefined ? ' alone' : ', with the approval of one human,'
@@ -87,6 +86,7 @@ export function choiceText(choice: Choice, style: FlagStyle = {}): string {
 }
 
 export function allowedText(allowed: AllowedValues, style: FlagStyle = {}): string {
+  if ('percents' in allowed) return listedStepsOf(allowed).text
   if (!('values' in allowed)) {
     const { min, max, type } = allowed
     const noun = type === 'number' ? 'any number' : 'a whole number'
@@ -167,13 +167,11 @@ function unsaidValues(approval: StandingApproval, style: FlagStyle): readonly Cl
 }
 
 function choiceClause(choice: Choice, style: FlagStyle): Clause {
-  const unsaid = choice.flatMap((allowed) =>
-    'values' in allowed &&
-    !allowed.values.every(isWord) &&
-    flagIn(allowed, style)?.isComplete !== true
-      ? [[allowed.path, allowed.values] as const]
-      : [],
-  )
+  const unsaid = choice.flatMap((allowed): readonly (readonly [string, Json])[] => {
+    if ('min' in allowed || flagIn(allowed, style)?.isComplete === true) return []
+    if ('percents' in allowed) return [[allowed.path, { variant: allowed.variant }]]
+    return allowed.values.every(isWord) ? [] : [[allowed.path, allowed.values]]
+  })
   const said = clause(choiceText(choice, style))
   return unsaid.length === 0 ? said : withValues(said, undefined, Object.fromEntries(unsaid))
 }
@@ -197,34 +195,12 @@ function actions<Item>(toClause: (item: Item) => Clause): FieldWording<readonly 
   ]
 }
 
-/** Says once how the rest of a flag differs, and then compares the choices as if it did not. */
 function choicesWording(style: FlagStyle): FieldWording<readonly Choice[]> {
   const compare = actions((choice: Choice) => choiceClause(choice, style))
-  if (style.isFlagAsJson === true) return compare
   return (before = [], after = [], sides) => {
-    const said = new Set<string>()
-    const aligned = before.map((choice) =>
-      choice.map((allowed) => {
-        const { path } = allowed
-        const values = 'values' in allowed ? allowed.values : []
-        const later = after
-          .flat()
-          .flatMap((one) => (one.path === path && 'values' in one ? one.values : []))
-        const [steps = [], [now] = []] = [stepsAmong(path, values), stepsAmong(path, later)]
-        const difference = steps[0] && now && compareSteps(path, steps[0], now)
-        if (now === undefined || difference === undefined || difference === '') return allowed
-        said.add(`each step of ${path} changes: ${difference}`)
-        const moved = new Map(steps.map(({ value, percent }) => [value, atPercent(now, percent)]))
-        return { path, values: values.map((value) => moved.get(value) ?? value) }
-      }),
-    )
     const now = new Set(restsOf(after, style))
-    const gone = restsOf(aligned, style).filter((rest) => !now.has(rest))
-    return [
-      ...[...said].map((text) => clause(text)),
-      ...compare(aligned, after, sides),
-      ...gone.map((rest) => clause(`before, ${rest}`)),
-    ]
+    const gone = restsOf(before, style).filter((rest) => !now.has(rest))
+    return [...compare(before, after, sides), ...gone.map((rest) => clause(`before, ${rest}`))]
   }
 }
 

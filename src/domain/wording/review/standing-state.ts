@@ -48,6 +48,8 @@ export function standingStateText({ state, suspended, usesLeft }: StandingView):
       return 'stopped by a freeze'
     case 'expired':
       return 'expired'
+    case 'ended':
+      return 'ended, because its flag was deleted'
     case 'restored':
       return 'suspended by the restore of the cluster'
     case 'quorum-lost':
@@ -75,7 +77,8 @@ export const isStandingValid = ({ state }: StandingView): boolean =>
 
 /** Returns a sentence if the standing approval needs a renewal, now or soon. */
 export function standingWarning(view: StandingView, nowMs: number): string | undefined {
-  const { name, why, document } = view
+  const { name, why, document, state } = view
+  if (state === 'ended') return undefined
   if (!isStandingValid(view)) return escapeLine(why)
   if (document.until - nowMs > expiryWarningMs) return undefined
   return `The standing approval ${escapeLine(name)} expires ${distanceText(document.until, nowMs)}.`
@@ -83,6 +86,7 @@ export function standingWarning(view: StandingView, nowMs: number): string | und
 
 /** Returns a phrase such as "expires in 3d" if the switch needs a renewal, now or soon. */
 export function switchWarning({ state, until }: ServiceSwitch, nowMs: number): string | undefined {
+  if (state === 'ended') return undefined
   if (state === 'expired') return 'has expired'
   if (state === 'suspended' || state === 'restored') return 'is suspended'
   if (state === 'quorum-lost') return 'is no longer valid'

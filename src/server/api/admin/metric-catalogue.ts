@@ -509,7 +509,9 @@ export const metricCatalogue = {
   countersign_standing_approval_expiry_timestamp_seconds: gauge(
     'When each standing approval expires. `state` is one of in-force, used-up, frozen, suspended, expired, restored or quorum-lost.',
     by(['name', 'state'], ({ standing }) =>
-      (standing ?? []).map(({ name, state, document }) => [document.until / 1000, name, state]),
+      (standing ?? [])
+        .filter(({ state }) => state !== 'ended')
+        .map(({ name, state, document }) => [document.until / 1000, name, state]),
     ),
   ),
   countersign_changes_blocked_by_checks: gauge(

@@ -310,14 +310,14 @@ await t.test('a listed value that differs in more than its share is shown whole'
   t.end()
 })
 
-await t.test('a renewal says how the steps change', (t) => {
+await t.test('a renewal says which rules the earlier and the later copies have', (t) => {
   const said = sentencesAbout(
     standing(stepsOf(customers('acme'))),
     standing(stepsOf(customers('acme', 'globex'))),
   )
   const text = said.map((one) => one.text).join('\n')
-  t.match(text, `each step of ${flagPath} changes: adds the customer globex.`)
-  t.notMatch(text, 'before,')
+  t.match(text, /before, in each step of .*customer acme have it on/i)
+  t.match(text, /: in each step of .*customer acme or globex have it on/)
   t.end()
 })
 

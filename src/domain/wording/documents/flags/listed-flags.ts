@@ -1,8 +1,7 @@
-/** Words the listed values of a standing approval that are steps of one flag, or its kill switch. */
-import type { AllowedValues } from '../../../../core/approval/index.js'
+/** Words the steps of a flag in a standing approval, and listed values that are copies of one flag or its kill switch. */
+import type { AllowedValues, FlagSteps } from '../../../../core/approval/index.js'
 import type { Json } from '../../../../core/signing/index.js'
 import {
-  atPercent,
   hasVariants,
   onlyVariantOf,
   readRuled,
@@ -11,7 +10,6 @@ import {
   type Step,
 } from '../../../flags/index.js'
 import { listed } from '../sentence.js'
-import { compareFlags } from './flag-edit.js'
 import { isPlainOn, percentText, Speller } from './speller.js'
 import { wholeFlagClauses } from './whole-flag.js'
 
@@ -26,6 +24,7 @@ export interface ListedFlag {
 
 /** All texts are safe to print. */
 export function listedFlagOf(allowed: AllowedValues): ListedFlag | undefined {
+  if ('percents' in allowed) return listedStepsOf(allowed)
   if (!('values' in allowed)) return undefined
   const { path, values } = allowed
   const steps = stepsAmong(path, values) ?? []
@@ -43,18 +42,20 @@ export function listedFlagOf(allowed: AllowedValues): ListedFlag | undefined {
   return { text, rest: `in each step of ${path}, ${common}`, isComplete: spell.isComplete }
 }
 
+export function listedStepsOf({ path, variant, percents }: FlagSteps): ListedFlag {
+  const spell = new Speller()
+  const name = spell.name(variant)
+  return {
+    text: `${name} for ${listed(percents.map(percentText), 'or')} of users`,
+    rest: `a step of ${path} sets only the percentage of its rule for ${name}, or adds that rule. All else is as last approved, also after later changes of the flag`,
+    isComplete: spell.isComplete,
+  }
+}
+
 /** Returns a few words that tell one step or kill switch from the others of its flag. They are not complete. */
 export function stepText(path: string, value: Json): string | undefined {
   const [step, spell] = [stepOf(path, value), new Speller()]
   return step === undefined ? forAllText(path, value, spell) : sharesText(step, [step], spell)
-}
-
-/** Says how the steps of a renewal differ from the earlier ones, apart from their percentages. */
-export function compareSteps(path: string, before: Step, after: Step): string | undefined {
-  const earlier = readRuled(path, atPercent(before, after.percent)) ?? before
-  const spell = new Speller()
-  const said = compareFlags(earlier, after, spell).join('; ')
-  return spell.isComplete ? said : undefined
 }
 
 function sharesText(first: Step, steps: readonly Step[], spell: Speller): string {

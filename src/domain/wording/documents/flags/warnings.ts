@@ -15,5 +15,5 @@ export function outdatedStepsReason(name: string, path: string): string {
 }
 
 export function outdatedStepsText(name: string, path: string): string {
-  return `${outdatedStepsReason(name, path)} To renew them with the rules that the flag has then: ${renewalCommand(name)}`
+  return `${outdatedStepsReason(name, path)} After that they follow the flag's rules: ${renewalCommand(name)}`
 }

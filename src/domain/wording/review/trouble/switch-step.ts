@@ -32,6 +32,7 @@ export function switchStep(
 ): TroubleStep | string | undefined {
   const { name, state, people, document } = approval
   const subject = `The switch ${escapeLine(name)}`
+  if (state === 'ended') return undefined
   if (state !== 'in-force') return `${subject} is ${standingStateText(approval)}.`
   if (!people.some((one) => one === (person ?? one)))
     return `${subject} is for ${namesText(people)}.`
