@@ -19,13 +19,7 @@ const isShare = (rule: Rule | undefined): boolean =>
 export function stepRulesOf(rules: readonly Rule[]): readonly number[] {
   const shares = [...rules.keys()].filter((at) => isShare(rules[at]))
   const general = shares.filter((at) => rules[at]?.match.length === 0)
-  if (general.length === 0) return shares
-  // A rule at 0 % may only keep the order of the shares.
-  const inUse = general.filter((at) => rules[at]?.percent !== 0)
-  const variants = new Set((inUse.length > 0 ? inUse : general).map((at) => rules[at]?.variant))
-  const last = general.findLast((at) => variants.has(rules[at]?.variant))
-  const isClear = last !== undefined && variants.size === 1 && inUse.every((at) => at === last)
-  return isClear ? [last] : general
+  return general.length > 0 ? general : shares
 }
 
 export function stepOf(path: string, value: Json | undefined): Step | undefined {

@@ -13,8 +13,6 @@ export interface StoredFlag {
   /** The flag, or only its rules if it is stored as a folder. */
   readonly value: Json
   readonly flag: Targeted
-  /** The variant of its pre-approved steps. It is read only where the rules leave open what a percentage means. */
-  readonly stepVariant?: string
 }
 
 /** Returns the flag that one value is. A boolean under `flags/` counts as one with the variants `on` and `off`. */
@@ -67,7 +65,12 @@ const isFolder = ({ value }: StoredFlag): boolean => Array.isArray(value)
 
 function ofVariant(stored: StoredFlag, variant: string): Meaning {
   if (isFolder(stored)) return { kind: 'value', value: [{ variant }] }
-  const value = stored.flag.variants[variant] ?? null
+  const { variants } = stored.flag
+  const value = variants[variant] ?? null
+  // Only the other variants tell programs that a whole number is a float.
+  const isFraction = (one: Json): boolean => typeof one === 'number' && !Number.isInteger(one)
+  if (Number.isInteger(value) && Object.values(variants).some(isFraction))
+    return { kind: 'value', value: { variants, otherwise: variant } }
   return hasVariants(value)
     ? refused('Readers would take the value of this variant for a flag.', asJson)
     : { kind: 'value', value }
@@ -85,6 +88,8 @@ function ofPlain(stored: StoredFlag, word: string, plain: Json): Meaning {
     const count = only === undefined ? 'no variant has' : 'several variants have'
     return refused(`The flag is stored as a folder, and ${count} the value ${word}.`, next)
   }
+  const same = Number.isInteger(plain) ? names.find((name) => variants[name] === plain) : undefined
+  if (same !== undefined) return ofVariant(stored, same)
   if (hasVariants(plain) || hasTypeOf(variants, plain)) return { kind: 'value', value: plain }
   return {
     kind: 'unfit',
@@ -110,16 +115,13 @@ function ofPercent(stored: StoredFlag, percent: number): Meaning {
 }
 
 /** Returns the variant whose share a percentage sets, or why there is none. `percent` is only for the advice. */
-export function stepVariantOf(
-  { path, value, flag, stepVariant }: StoredFlag,
-  percent = 10,
-): string | Refused {
-  const known = stepOf(path, value)?.variant ?? stepVariant
+export function stepVariantOf({ path, value, flag }: StoredFlag, percent = 10): string | Refused {
+  const known = stepOf(path, value)?.variant
   if (known !== undefined) return known
   if (stepRulesOf(flag.rules).length > 1) {
     return refused(
       'Several rules of the flag have a percentage, so it is not clear which one is meant.',
-      `${asJson} A percentage alone needs exactly one rule with a "percent" above 0 and without "match".`,
+      `${asJson} A percentage alone needs exactly one rule with "percent" and without "match".`,
     )
   }
   const forAll = flag.rules.findIndex(isForAll)

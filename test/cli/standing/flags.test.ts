@@ -5,6 +5,7 @@ import {
   colours,
   customers,
   flagPath,
+  keeper,
   onOff,
   rulesPath,
   share,
@@ -143,15 +144,22 @@ await t.test('steps follow the rules of their flag, without a renewal', async (t
   t.same(await use('10%'), onOff(customers('globex'), share(10)))
 })
 
-await t.test(
-  'a percentage means the only share above 0 %, and then that of the steps',
-  async (t) => {
-    const { settle, use } = await flagTeam(t, colours(share(0, 'green'), share(10, 'red')))
-    await settle(`allow checkout --by developers --set ${flagPath}=0%,50%`)
-    t.same(await use('0%'), colours(share(0, 'green'), share(0, 'red')))
-    t.same(await use('50%'), colours(share(0, 'green'), share(50, 'red')))
-  },
-)
+await t.test('a step passes over a rule that keeps a place', async (t) => {
+  const { settle, use } = await flagTeam(t, colours(keeper('green'), share(10, 'red')))
+  await settle(`allow checkout --by developers --set ${flagPath}=0%,50%`)
+  t.same(await use('0%'), colours(keeper('green'), share(0, 'red')))
+  t.same(await use('50%'), colours(keeper('green'), share(50, 'red')))
+})
+
+await t.test('the kill switch of a rate keeps it a float, and a step brings it back', async (t) => {
+  const rate = { variants: { on: 0.5, off: 0 }, otherwise: 'off' }
+  const at = (percent: number): Json => ({ ...rate, rules: [customers('acme'), share(percent)] })
+  const { settle, use } = await flagTeam(t, at(10))
+  await settle(allowSteps)
+  t.same(await use('off'), rate)
+  t.same(await use('50%'), at(50))
+  t.same(await use('0'), rate)
+})
 
 await t.test('a flag with 10,000 customers has steps', async (t) => {
   const many = customers(...Array.from({ length: 10_000 }, (_, at) => `customer-${at}`))

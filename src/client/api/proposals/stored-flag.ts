@@ -1,7 +1,6 @@
 /** Reads the flag that a word such as `50%` is applied to. */
 import { CountersignError } from '../../../base/errors.js'
 import { ignoring } from '../../../base/failures.js'
-import { standingPrefix, standingWrittenBy, stepsIn } from '../../../core/approval/index.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 import {
   flagInFolder,
@@ -13,7 +12,6 @@ import {
   onlyVariantOf,
   readRuled,
   rulesPathOf,
-  stepRulesOf,
   type StoredFlag,
 } from '../../../domain/flags/index.js'
 import type { EntryView, HistoryView } from '../../../domain/queries/index.js'
@@ -44,42 +42,20 @@ export async function readStoredFlag(
   path: string,
   { looksBack = true } = {},
 ): Promise<CurrentFlag | undefined> {
-  const stored = await readFlag(source, path, looksBack)
-  if (stored === undefined || !looksBack || stepRulesOf(stored.flag.rules).length < 2) return stored
-  const { value: entries = [] } = (await source.list?.(standingPrefix)) ?? {}
-  const steps = entries
-    .flatMap((entry) => standingWrittenBy([{ ...entry.content, path: entry.path }]) ?? [])
-    .flatMap(stepsIn)
-    .filter((one) => one.path === stored.path)
-  const [stepVariant, other] = new Set(steps.map(({ variant }) => variant))
-  const isShared = stored.flag.rules.some(
-    ({ percent = 0, match }) => percent > 0 && match.length === 0,
-  )
-  // After the step to 0 %, only its standing approval tells which rule that was.
-  return stepVariant === undefined || other !== undefined || isShared
-    ? stored
-    : { ...stored, stepVariant }
-}
-
-/** Takes the path that a step writes. */
-export const readFlagAt = (source: FlagSource, path: string): Promise<CurrentFlag | undefined> =>
-  readStoredFlag(source, flagOfRulesPath(path) ?? path)
-
-async function readFlag(
-  source: FlagSource,
-  path: string,
-  looksBack: boolean,
-): Promise<CurrentFlag | undefined> {
   const entry = (await entriesAt(source, [path])).get(path)
   if (entry === undefined) return isUnderFlags(path) ? readFolderFlag(source, path) : undefined
   const current = valueIn(entry.content)
   if (current === undefined) return undefined
-  const isPlain = (value: Json): boolean => !hasVariants(value)
+  const isPlain = (value: Json): boolean => !hasVariants(value) || !('rules' in value)
   const earlier =
     looksBack && isPlain(current) ? await valueBeforeSwitches(source, path, isPlain) : undefined
   const flag = flagInValue(path, earlier) ?? flagInValue(path, current)
   return flag && { ...flag, modRevision: entry.modRevision }
 }
+
+/** Takes the path that a step writes. */
+export const readFlagAt = (source: FlagSource, path: string): Promise<CurrentFlag | undefined> =>
+  readStoredFlag(source, flagOfRulesPath(path) ?? path)
 
 async function readFolderFlag(source: FlagSource, path: string): Promise<CurrentFlag | undefined> {
   const entries = await readFolder(source, path)

@@ -71,7 +71,8 @@ export function checkStep(
   const base = findBase(context.state, path)
   if (base === 'too-deep')
     return notCovered(name, `finds the rules of ${path} beneath too many switches. ${again}`)
-  const [from, to] = [valueIn(base?.content), valueIn(contentAfter(op, partsOf()))]
+  const from = valueIn(base?.content)
+  const to = valueIn(contentAfter(op, partsOf()))
   const isPlain = base?.content.kind !== 'sealed' && to !== undefined && !refersToSecret(to)
   if (!isPlain || !steps.some((one) => isStepOn(one, from, to)))
     return notCovered(name, `covers only its listed shares of the approved flag ${path}`)
