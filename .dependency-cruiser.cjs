@@ -29,13 +29,13 @@ const allowed = {
   'domain/rollouts': { types: machine },
   'domain/incidents': { types: machine },
   'domain/formats': { types: [...machine, 'domain/queries'], node: ['fs', 'path', 'zlib'],
-    npm: ['yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse'] },
+    npm: ['semver', 'yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse'] },
   'domain/wording/review': { types: engine, npm: ['diff'] },
 
   wire: { types: [...engine, 'core/approval', 'core/audit'], npm: ['protobufjs'] },
 
   'client/api': { types: engine, npm: ['@grpc/grpc-js', '@noble/curves', 'age-encryption'], node: 'any' },
-  'client/replica': { types: engine, node: ['crypto', 'timers'] },
+  'client/replica': { types: engine, node: ['crypto', 'timers', 'v8'] },
   'client/library': { types: engine, npm: ['@openfeature/server-sdk'], node: 'any' },
   'client/login': { npm: ['jose', 'openid-client'] },
   'client/changes': { node: 'any' },

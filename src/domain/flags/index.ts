@@ -9,12 +9,20 @@ export {
   type Evaluated,
   type Evaluator,
 } from './evaluate.js'
-export { flagFoldersOf, flagsFolder, hasVariants, publicFlagsFolder } from './flag.js'
+export { flagFoldersOf, flagsFolder, hasVariants, publicFlagsFolder, readTargeted } from './flag.js'
 export type { Rule, Targeted } from './flag.js'
 export { joinFolder, type KnownValues } from './folder.js'
+export { productOf } from './foreign.js'
 export { keepUsers, rulesToKeepUsers } from './keep-users.js'
 export { findMalformed, foldersAround, type MalformedFlag } from './malformed.js'
-export { movesOf, shortfallsOf, unreachedRulesOf, type Move, type Rules } from './moves.js'
+export {
+  movesOf,
+  newlySplitOf,
+  shortfallsOf,
+  unreachedRulesOf,
+  type Move,
+  type Rules,
+} from './moves.js'
 export {
   flagKeyOf,
   flagsAmong,
@@ -25,8 +33,15 @@ export {
   publicFlagAt,
   rulesPathOf,
 } from './places.js'
-export { isForAll, onlyVariantOf, readRuled, withRules, type Ruled } from './ruled.js'
-export { isStepOf, stepOf, stepRulesOf, stepsAmong, type Step } from './steps.js'
+export {
+  isForAll,
+  isPlaceKeeper,
+  onlyVariantOf,
+  readRuled,
+  withRules,
+  type Ruled,
+} from './ruled.js'
+export { isStepOf, stepOf, stepsAmong, type Step } from './steps.js'
 export { killVariantOf, toggleOf, type Toggle } from './toggle.js'
 export { User, type Context } from './user.js'
 export {
@@ -39,3 +54,14 @@ export {
   type Meaning,
   type StoredFlag,
 } from './words.js'
+export {
+  sampledContextBytesMax,
+  sampledUsersMax,
+  sampledUsersMin,
+  simulatedFlagBytesMax,
+  simulatedFlagsMax,
+  simulatedRulesMax,
+} from './simulation/limits.js'
+export { Simulator, type Sampled } from './simulation/simulator.js'
+export { rulesOf, type FlagEdit } from './simulation/tally.js'
+export type { FlagQuestion, SimulatedFlag, SimulatedRule, Simulation } from './simulation/types.js'

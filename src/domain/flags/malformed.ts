@@ -1,11 +1,12 @@
 /** Finds the flags that a change would leave malformed. Readers answer those with an error. */
 import { groupedBy } from '../../base/grouped-by.js'
 import { nearest } from '../../base/nearest.js'
-import { isObject } from '../../base/unknown-json.js'
+import { isObject, membersOf } from '../../base/unknown-json.js'
 import { isPlaceholder, listOfPart, nameOfSegment } from '../../core/approval/index.js'
 import type { Json, JsonObject } from '../../core/signing/index.js'
 import { hasVariants, readTargeted } from './flag.js'
 import { joinFolder, segmentUnder, type KnownValues } from './folder.js'
+import { foreignText, productOf, productWithin } from './foreign.js'
 import { flagsFolderOf } from './places.js'
 
 export interface MalformedFlag {
@@ -48,6 +49,7 @@ function findUnder(
   path: string,
   touched: readonly string[],
   values: KnownValues,
+  joined?: unknown,
 ): readonly MalformedFlag[] {
   const own = values.get(path)
   const inner = [...values].filter(([other]) => other !== path)
@@ -62,8 +64,18 @@ function findUnder(
     )
     return isSealed ? found : [...found, ...faultAt(path, joinFolder(path, new Map(inner)))]
   }
+  // Joined once for all levels, because a node runs this on a proposer's paths.
+  const folder = membersOf(joined ?? joinFolder(path, new Map(inner)))
+  const product = productOf(folder)
+  if (product !== undefined) return [...found, { path, why: foreignText(product) }]
   const deeper = [...groupedBy(below, (other) => segmentUnder(path, other))].flatMap(
-    ([segment, paths]) => findUnder(`${path}/${segment}`, paths, new Map(bySegment.get(segment))),
+    ([segment, paths]) =>
+      findUnder(
+        `${path}/${segment}`,
+        paths,
+        new Map(bySegment.get(segment)),
+        folder[nameOfSegment(segment)] ?? {},
+      ),
   )
   return [...found, ...deeper]
 }
@@ -76,13 +88,11 @@ function variantsAmong(names: readonly string[]): string | undefined {
 }
 
 function faultAt(path: string, value: Json | undefined): readonly MalformedFlag[] {
-  const why = isObject(value) && !isOfFlagd(value) ? faultOf(value) : undefined
+  const product = productWithin(value)
+  if (product !== undefined) return [{ path, why: foreignText(product) }]
+  const why = isObject(value) ? faultOf(value) : undefined
   return why === undefined ? [] : [{ path, why }]
 }
-
-/** flagd's own format has `variants` too. Its `defaultVariant` is optional, but its `state` is not. */
-const isOfFlagd = (value: JsonObject): boolean =>
-  'defaultVariant' in value || ('state' in value && !('otherwise' in value))
 
 function faultOf(value: JsonObject): string | undefined {
   if (!hasVariants(value)) {

@@ -2,7 +2,7 @@
 import { withShare } from '../../core/approval/index.js'
 import { canonicalText, type Json } from '../../core/signing/index.js'
 import type { Rule } from './flag.js'
-import { isForAll, readRuled, type Ruled } from './ruled.js'
+import { isForAll, isPlaceKeeper, readRuled, type Ruled } from './ruled.js'
 
 export interface Step extends Ruled {
   readonly value: Json
@@ -12,9 +12,12 @@ export interface Step extends Ruled {
   readonly percent: number
 }
 
+const isShare = (rule: Rule | undefined): boolean =>
+  rule?.percent !== undefined && !isPlaceKeeper(rule)
+
 /** Returns the positions of the rules that a percentage could mean. It means one only if there is no other. */
 export function stepRulesOf(rules: readonly Rule[]): readonly number[] {
-  const shares = [...rules.keys()].filter((at) => rules[at]?.percent !== undefined)
+  const shares = [...rules.keys()].filter((at) => isShare(rules[at]))
   const general = shares.filter((at) => rules[at]?.match.length === 0)
   if (general.length === 0) return shares
   // A rule at 0 % may only keep the order of the shares.
