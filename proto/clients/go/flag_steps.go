@@ -54,7 +54,8 @@ func withShare(base any, variant string, percent float64) any {
 func shareRule(rules []any, variant string) int {
 	last, general := -1, -1
 	for at, rule := range mapped(rules, asObject) {
-		if rule["variant"] != variant || !rule.has("percent") {
+		// A rule for nobody only keeps the order of the shares.
+		if rule["variant"] != variant || !rule.has("percent") || string(encode(rule["match"])) == `{"nobody":[]}` {
 			continue
 		}
 		last = at

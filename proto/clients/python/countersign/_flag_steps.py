@@ -36,5 +36,7 @@ def _with_share(base: Any, variant: str, percent: float) -> Any:
 def _share_rule(rules: list[Any], variant: str) -> int | None:
     """The position of the rule whose percentage a step sets."""
     shares = [at for at, rule in enumerate(rules) if isinstance(rule, dict) and rule.get('variant') == variant and 'percent' in rule]
+    # Such a rule only keeps the order of the shares.
+    shares = [at for at in shares if rules[at].get('match') != {'nobody': []}]
     general = [at for at in shares if rules[at].get('match', {}) in ({}, [])]
     return max(general or shares, default=None)

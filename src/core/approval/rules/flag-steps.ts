@@ -30,10 +30,17 @@ function rulesWithShare(rules: readonly Json[], variant: string, percent: number
 /** Returns the position of the rule whose percentage a step sets, or -1 if it appends one. */
 export function shareRuleOf(rules: readonly Json[], variant: string): number {
   const isShare = (rule: Json): rule is JsonObject =>
-    isObject(rule) && rule['variant'] === variant && Object.hasOwn(rule, 'percent')
+    isObject(rule) &&
+    rule['variant'] === variant &&
+    Object.hasOwn(rule, 'percent') &&
+    !keepsPlace(rule['match'])
   const general = rules.findLastIndex((rule) => isShare(rule) && isEmpty(rule['match']))
   return general < 0 ? rules.findLastIndex(isShare) : general
 }
+
+/** Such a rule only keeps the order of the shares. It takes nobody, whatever its percentage. */
+const keepsPlace = (match: Json = {}): boolean =>
+  isObject(match) && Object.hasOwn(match, 'nobody') && canonicalText(match) === '{"nobody":[]}'
 
 const isEmpty = (match: Json = {}): boolean =>
   typeof match === 'object' && match !== null && Object.keys(match).length === 0

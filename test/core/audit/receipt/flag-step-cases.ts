@@ -188,6 +188,8 @@ const some = (percent: Json, match: Json = customers('acme')['match'] ?? null): 
 
 /** Languages differ in what is equal, empty or a number. */
 const comparisons: readonly Comparison[] = [
+  [[some(0, { nobody: [] })], [some(0, { nobody: [] }), share(50)], true],
+  [[some(0, { nobody: [] })], [some(50, { nobody: [] })], false],
   [true, onOff(share(50)), true],
   [false, onOff(share(0)), true],
   [false, onOff({ ...share(0), percent: false }), false],
