@@ -41,7 +41,7 @@ export {
   withRules,
   type Ruled,
 } from './ruled.js'
-export { isStepOf, stepOf, stepRulesOf, stepsAmong, type Step } from './steps.js'
+export { isStepOf, stepOf, stepsAmong, type Step } from './steps.js'
 export { killVariantOf, toggleOf, type Toggle } from './toggle.js'
 export { User, type Context } from './user.js'
 export {
