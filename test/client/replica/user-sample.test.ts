@@ -1,5 +1,5 @@
 import { mock } from 'node:test'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { UserSample } from '../../../src/client/replica/index.js'
 import {
   sampledContextBytesMax,
@@ -8,13 +8,18 @@ import {
 } from '../../../src/domain/flags/index.js'
 
 const minuteMs = 60_000
-t.beforeEach(() => mock.timers.enable({ apis: ['setTimeout'] }))
-t.afterEach(() => mock.timers.reset())
+
+/** Files share the root test, so a hook on that would stop the timers of the later ones. */
+function newSample(t: Test): UserSample {
+  mock.timers.enable({ apis: ['setTimeout'] })
+  t.teardown(() => mock.timers.reset())
+  return new UserSample()
+}
 
 const contextsIn = (sample: UserSample): readonly unknown[] => [...sample.take().contexts]
 
 await t.test('a user has one place, with a copy of a recent context', (t) => {
-  const sample = new UserSample()
+  const sample = newSample(t)
   const context = { targetingKey: 'a', roles: ['admin'], since: new Date(0), id: 2n ** 63n }
   const copy = structuredClone(context)
   sample.note(context)
@@ -28,7 +33,7 @@ await t.test('a user has one place, with a copy of a recent context', (t) => {
 })
 
 await t.test('contexts without a key are only counted, and crowd out no user', (t) => {
-  const sample = new UserSample()
+  const sample = newSample(t)
   for (const country of ['de', 'fr', 'de']) sample.note({ country, targetingKey: '' })
   t.equal(sample.take().keyless, 2)
   for (let request = 0; request < 5 * sampledUsersMax; request += 1) sample.note({ request })
@@ -39,7 +44,7 @@ await t.test('contexts without a key are only counted, and crowd out no user', (
 })
 
 await t.test('it is bounded, and leaves out what it cannot copy', (t) => {
-  const sample = new UserSample()
+  const sample = newSample(t)
   sample.note({ targetingKey: 'large', text: 'x'.repeat(sampledContextBytesMax) })
   sample.note({ targetingKey: 'odd', call: () => 1 })
   t.equal(sample.take().users, 0)
@@ -54,7 +59,7 @@ await t.test('it is bounded, and leaves out what it cannot copy', (t) => {
 })
 
 await t.test('a user is forgotten after an hour, also if nobody else comes', (t) => {
-  const sample = new UserSample()
+  const sample = newSample(t)
   for (let hour = 0; hour < 2; hour += 1) {
     sample.note({ targetingKey: 'a' })
     sample.note({})
