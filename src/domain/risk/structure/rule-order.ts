@@ -1,7 +1,7 @@
 /** Reports a rule that takes over from the rules after it, in a list where the first match wins. */
 import { counted } from '../../../base/wording.js'
 import { compareCodeUnits, type Json } from '../../../core/signing/index.js'
-import { readRuled, rulesPathOf } from '../../flags/index.js'
+import { isShort, readRuled, rulesPathOf, type Condition } from '../../flags/index.js'
 import {
   contentOf,
   isList,
@@ -55,18 +55,25 @@ function rulesOf(path: string, items: readonly Json[]): Rule[] {
   const last = rules.at(-1)?.variant
   const lastOther = rules.findLastIndex(({ variant }) => variant !== last)
   return rules.map(({ match, percent, variant }, at) => {
-    // The quotes keep a value from being read as a pattern.
-    const conditions = new Map(
-      match.map(([attribute, accepted]) => [
-        `match.${attribute}`,
-        (accepted.length > valuesMax ? [accepted] : accepted).map((one) => JSON.stringify(one)),
-      ]),
-    )
+    const conditions = new Map(match.map((condition) => acceptedBy(condition, match)))
     // The last step of a rollout takes nothing from later rules that give the same variant.
     if (percent !== undefined && (percent < 100 || at > lastOther))
       conditions.set('percent', [String(at)])
     return { conditions, outcome: variant, rank: undefined }
   })
+}
+
+/** The quotes keep a value from being read as a pattern. Any test but a list of values covers only itself. */
+function acceptedBy(condition: Condition, all: readonly Condition[]): [string, readonly string[]] {
+  const { attribute } = condition
+  const isFirst = all.find((one) => one.attribute === attribute) === condition
+  if (!isFirst || !isShort(condition) || !('values' in condition))
+    return [JSON.stringify(condition), ['holds']]
+  const { values } = condition
+  return [
+    `match.${attribute}`,
+    (values.length > valuesMax ? [values] : values).map((one) => JSON.stringify(one)),
+  ]
 }
 
 function ruleOf(item: Json): Rule {

@@ -194,6 +194,11 @@ void t.test('a rule of a flag shadows only what its users can no longer reach', 
     [{ match: { beta: true }, variant: 'off' }, customers('globex'), false],
     [share(100, 'off'), customers('globex'), true],
     [{ variant: 'off' }, customers('globex'), true],
+    [
+      { match: [{ attribute: 'customer', is: 'globex', not: true }], variant: 'off' },
+      customers('globex'),
+      false,
+    ],
     [{ ...customers('acme', 'globex'), variant: 'off' }, customers('globex'), true],
   ]
   for (const [first, added, isShadowed] of rows) {
