@@ -6,7 +6,8 @@ import { isLayoutPath, pathOfName, placesOf } from '../../../core/approval/index
 import { badInput } from '../../../base/failures.js'
 import { covers } from '../../../base/prefixes.js'
 import type { Json } from '../../../core/signing/index.js'
-import { flagFoldersOf } from '../../flags/index.js'
+import { isObject } from '../../../base/unknown-json.js'
+import { flagFoldersOf, hasVariants } from '../../flags/index.js'
 import { canRunCode } from './code-names.js'
 import type { SettingsFormat } from './formats.js'
 import type { RawValue } from './raw-value.js'
@@ -210,10 +211,28 @@ export function settingsIn(
   return new Map([...values].filter(([path]) => !covers(folders, path)))
 }
 
+/** A flag or variant that is null gives a program its own default, as a missing variable does. */
+function withoutNullFlags(reading: EnvironmentReading, values: Values): Values {
+  const folders = flagFoldersOf(placesOf(reading))
+  const kept = new Map(values)
+  for (const [path, value] of values) {
+    if (typeof value !== 'object' || !covers(folders, path)) continue
+    if (value === null) kept.delete(path)
+    else if (hasVariants(value) && isObject(value['variants'])) {
+      const variants = Object.entries(value['variants']).filter(([, one]) => one !== null)
+      kept.set(path, { ...value, variants: Object.fromEntries(variants) })
+    }
+  }
+  return kept
+}
+
 function environmentOf(reading: EnvironmentReading, values: Values): Environment {
   const { allowed = [], inherited = [], command = [], systemBytesMax } = reading
   const environment = new Map(inherited)
-  const settings = settingsIn({ ...reading, omitsFlags: reading.hasPort === true }, values)
+  const settings =
+    reading.hasPort === true
+      ? settingsIn({ ...reading, omitsFlags: true }, values)
+      : withoutNullFlags(reading, values)
   // The port serves all values as one tree, so the flags must fit into it too.
   if (reading.hasPort === true) joinedTreeOf(placesOf(reading), values)
   for (const { name, text, place } of placedVariablesOf(

@@ -1,0 +1,19 @@
+/** Flags in the variables of a program that has no local port. */
+import t from 'tap'
+import type { Json } from '../../../src/core/signing/index.js'
+import { deliver } from '../../../src/domain/formats/settings/deliver.js'
+
+const variablesOf = (values: Readonly<Record<string, Json>>): object =>
+  Object.fromEntries(
+    deliver({ as: 'environment', from: '/shop/' }, new Map(Object.entries(values))),
+  )
+
+await t.test('a flag or variant that is null is no variable, and stops no program', (t) => {
+  const test = { variants: { blue: 'b', disabled: null }, otherwise: 'disabled' }
+  t.strictSame(variablesOf({ '/shop/flags/killed': null, '/shop/flags/test': test }), {
+    flags_test_otherwise: 'disabled',
+    flags_test_variants_blue: 'b',
+  })
+  t.throws(() => variablesOf({ '/shop/pool': null }), /has no null/)
+  t.end()
+})
