@@ -26,7 +26,7 @@ await t.test('a simulation is shown without a new entry in the log', async (t) =
   const line = page.locator('.simulation.warn')
   t.equal(
     await line.innerText(),
-    'Simulation of blue in shop: None of 2,000 recent users get another value, or too few to say. Rule 1 matches none of them, or too few to say. Few or none have the attribute "<b>contry".',
+    'Simulation of blue in shop: Fewer than about 40 of 2,000 recent users get another value, perhaps none. Rule 1 matches fewer than about 40, perhaps none. Few or none have the attribute "<b>contry".',
   )
   await checkOnPhone(t, page, 'simulation-phone')
   t.strictSame(complaints, [])

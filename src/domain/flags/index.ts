@@ -58,6 +58,7 @@ export {
   sampledContextBytesMax,
   sampledUsersMax,
   sampledUsersMin,
+  shownCountMin,
   simulatedFlagBytesMax,
   simulatedFlagsMax,
   simulatedRulesMax,

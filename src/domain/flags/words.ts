@@ -88,6 +88,9 @@ function ofPlain(stored: StoredFlag, word: string, plain: Json): Meaning {
     const count = only === undefined ? 'no variant has' : 'several variants have'
     return refused(`The flag is stored as a folder, and ${count} the value ${word}.`, next)
   }
+  // Programs that expect one of the variants would get the text "off".
+  if ((word === 'on' || word === 'off') && !Object.values(variants).includes(word))
+    return refused(`The flag has no variant ${word}.`, next)
   const same = Number.isInteger(plain) ? names.find((name) => variants[name] === plain) : undefined
   if (same !== undefined) return ofVariant(stored, same)
   if (hasVariants(plain) || hasTypeOf(variants, plain)) return { kind: 'value', value: plain }
@@ -128,7 +131,9 @@ export function stepVariantOf({ path, value, flag }: StoredFlag, percent = 10): 
   if (forAll >= 0) {
     return refused(
       `Rule ${forAll + 1} of the flag is for all users, so a percentage would reach nobody.`,
-      `Give that rule "percent": ${percent}, or remove it. ${asJson}`,
+      flag.rules[forAll]?.variant === flag.otherwise
+        ? `That rule keeps the flag off. To turn the later rules on, remove it. ${asJson}`
+        : `Give that rule "percent": ${percent}, or remove it. ${asJson}`,
     )
   }
   const [variant, other] = Object.keys(flag.variants).filter((name) => name !== flag.otherwise)

@@ -68,8 +68,8 @@ const textOf = (flag: SimulatedFlag): string =>
   shownSimulations({ simulations: [{ service: 'shop', flags: [flag] }] })[0]?.text ?? ''
 
 await t.test('the review says what a flag does to the users, and names a likely cause', (t) => {
-  const none = 'None of 2,000 recent users get another value, or too few to say.'
-  const nobody = `${none} Rule 1 matches none of them, or too few to say.`
+  const none = 'Fewer than about 40 of 2,000 recent users get another value, perhaps none.'
+  const nobody = `${none} Rule 1 matches fewer than about 40, perhaps none.`
   const german = on({ country: 'DE' })
   const cases: readonly (readonly [after: Json, asking: Asking, text: string])[] = [
     [
@@ -93,7 +93,7 @@ await t.test('the review says what a flag does to the users, and names a likely 
     [
       flagOf([german, on({ country: 'IT' })]),
       { before: flagOf([german]) },
-      `${none} Rule 2 matches none of them, or too few to say.`,
+      `${none} Rule 2 matches fewer than about 40, perhaps none.`,
     ],
     [
       flagOf([german]),

@@ -115,3 +115,12 @@ await t.test('a higher step takes the feature from nobody', (t) => {
   t.ok(reached[1]?.length && reached[1].every((user) => reached[2]?.includes(user)))
   t.end()
 })
+
+await t.test('off is refused for a flag that has no such variant', (t) => {
+  const value = { variants: { blue: 'b', disabled: null }, otherwise: 'disabled' }
+  t.match(meaningOfWord(flagInValue(flagPath, value)!, 'off', 'off'), {
+    kind: 'refused',
+    next: /a variant: blue, disabled/,
+  })
+  t.end()
+})

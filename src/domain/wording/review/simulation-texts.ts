@@ -2,6 +2,7 @@
 import { counted, truncate } from '../../../base/wording.js'
 import {
   flagKeyOf,
+  shownCountMin,
   simulatedFlagsMax,
   type SimulatedFlag,
   type SimulatedRule,
@@ -56,7 +57,7 @@ function sentencesOf(flag: SimulatedFlag): readonly string[] {
   const value = isNew === true ? `another value than that of "otherwise"` : 'another value'
   return [
     changed === undefined
-      ? `None of ${digits(users)} recent users get ${value}, or too few to say.`
+      ? `Fewer than about ${shownCountMin} of ${digits(users)} recent users get ${value}, perhaps none.`
       : `About ${digits(changed)} of ${digits(users)} recent users get ${value}.`,
     ...rules.flatMap((rule) => [matchText(rule), causeOf(rule) ?? []].flat()),
     ...(rulesLeftOut === undefined ? [] : [`Not counted: ${counted(rulesLeftOut, 'more rule')}.`]),
@@ -66,7 +67,7 @@ function sentencesOf(flag: SimulatedFlag): readonly string[] {
 
 function matchText({ position, matched }: SimulatedRule): string {
   return matched === undefined
-    ? `Rule ${position} matches none of them, or too few to say.`
+    ? `Rule ${position} matches fewer than about ${shownCountMin}, perhaps none.`
     : `Rule ${position} matches about ${digits(matched)}.`
 }
 
