@@ -1,18 +1,11 @@
 package countersign
 
-import (
-	"bytes"
-	"strings"
-)
+import "bytes"
 
 // What a step of a flag must write. It follows src/core/approval/rules/flag-steps.ts.
 
 // isStep says whether the value is one of these approved flags with one of the listed shares.
 func isStep(steps object, bases []any, value any) bool {
-	// A flag in a folder need not have rules.
-	if strings.HasSuffix(steps.text("path"), "/rules") {
-		bases = append([]any{[]any{}}, bases...)
-	}
 	rules, isList := value.([]any)
 	if !isList {
 		rules = asObject(value).list("rules")

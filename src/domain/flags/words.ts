@@ -13,6 +13,8 @@ export interface StoredFlag {
   /** The flag, or only its rules if it is stored as a folder. */
   readonly value: Json
   readonly flag: Targeted
+  /** Set for a folder without `rules`. It has no steps, because a step needs a signed base. */
+  readonly lacksRules?: true
 }
 
 /** Returns the flag that one value is. A boolean under `flags/` counts as one with the variants `on` and `off`. */
@@ -27,7 +29,10 @@ export function flagInValue(path: string, value: Json | undefined): StoredFlag |
 /** `folder` is what readers make of the values under the path. */
 export function flagInFolder(path: string, folder: JsonObject): StoredFlag | undefined {
   const flag = flagInValue(path, folder)?.flag
-  return flag && { path: rulesPathOf(path), value: folder['rules'] ?? [], flag }
+  if (flag === undefined) return undefined
+  const { rules } = folder
+  const stored = { path: rulesPathOf(path), value: rules ?? [], flag }
+  return rules === undefined ? { ...stored, lacksRules: true } : stored
 }
 
 export function percentIn(word: string): number | undefined {

@@ -279,6 +279,23 @@ await t.test('the end of a temporary change does not bring its rules back later'
   t.same(await use('50%'), onOff(share(50)))
 })
 
+await t.test('a folder gets steps only once it has rules', async (t) => {
+  const { settle, use, json } = await flagTeam(t)
+  const parts = { 'variants/on': true, 'variants/off': false, otherwise: 'off' }
+  await settle(
+    'propose --title Flag',
+    ...Object.entries(parts).flatMap(([name, value]) => set(value, `${flagPath}/${name}`)),
+  )
+  const { error } = await json(allowSteps)
+  t.match(error, { code: 'INPUT_INVALID', message: /has no approved rules/ })
+  t.match(JSON.stringify(error), `propose --title Rules --set '${rulesPath}=[]'`)
+  await settle('allow copies --by developers', ...set([share(10)], rulesPath))
+  t.match((await json('allow copies --renew')).error, { message: /has no approved rules/ })
+  await settle(`propose --title Rules --set ${rulesPath}=[]`)
+  await settle(allowSteps)
+  t.same(await use('50%', 'flags/checkout/rules'), [share(50)])
+})
+
 const yaml = (rules: string): string =>
   `flags:\n  checkout:\n    variants: {on: true, off: false}\n    otherwise: "off"\n    rules: ${rules}\n`
 

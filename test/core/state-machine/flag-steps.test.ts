@@ -4,6 +4,8 @@ import t from 'tap'
 import { limits, withShare } from '../../../src/core/approval/index.js'
 import type { Json, JsonObject } from '../../../src/core/signing/index.js'
 import { customers, onOff, share } from '../../domain/flags/examples.js'
+import { redact } from '../../support/state-machine/redaction-stories.js'
+import { hour } from '../../support/state-machine/harness.js'
 import { routineHarness, RoutineScene } from '../../support/state-machine/routine-scene.js'
 import {
   allowSteps,
@@ -57,6 +59,20 @@ await t.test(
     t.equal(kill(old), 'ACTIVE')
   },
 )
+
+await t.test('a refusal confirms no guess at a redacted flag', async (t) => {
+  const scene = sceneAt(19)
+  const created = withSwitches(scene)
+  kill(scene)
+  scene.after(4 * hour)
+  t.equal(redact(scene, created), 'ACTIVE')
+  for (const guess of ['acme', 'globex']) {
+    const set = { [scene.at(flag)]: flagOf(guess, 50) }
+    t.match(scene.harness.propose({ by: 'dev', standing: scene.name, set }).result, {
+      refusal: { message: /has no step that all readers/ },
+    })
+  }
+})
 
 await t.test('the search for the base is limited', async (t) => {
   for (const [more, expected] of [

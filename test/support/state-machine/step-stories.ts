@@ -128,8 +128,8 @@ export const stepStories: readonly RoutineStory[] = [
     },
   ],
   [
-    'a flag in a folder has steps, with or without rules',
-    ['ACTIVE', 'NOT_COVERED', 'ACTIVE'],
+    'a flag in a folder has steps once it has rules, which may be empty',
+    ['NOT_COVERED', 'ACTIVE', 'NOT_COVERED', 'ACTIVE'],
     (scene) => {
       const rules = `${flag}/rules`
       allowSteps(scene, rules)
@@ -138,9 +138,12 @@ export const stepStories: readonly RoutineStory[] = [
         [`${flag}/variants/off`]: false,
         [`${flag}/otherwise`]: 'off',
       })
+      const without = scene.use({ [rules]: [share(10)] })
+      scene.set({ [rules]: [] })
       const first = scene.use({ [rules]: [share(10)] })
       scene.set({ [rules]: [customers(acme)] })
       return [
+        without,
         first,
         scene.use({ [rules]: [share(50)] }),
         scene.use({ [rules]: [customers(acme), share(50)] }),
@@ -235,7 +238,39 @@ export const stepStories: readonly RoutineStory[] = [
     },
   ],
   [
-    'a temporary switch pauses it, because its end deletes the flag',
+    'the abort of a creation takes its step along',
+    ['ROLLED_BACK', null, 'NOT_COVERED'],
+    (scene) => {
+      const created = withSwitches(scene, { stages: twoStages })
+      step(scene, acme)
+      return [scene.rollBack(created), scene.value(flag), kill(scene)]
+    },
+  ],
+  [
+    'also from beneath a temporary kill switch',
+    ['ROLLED_BACK', false, null],
+    (scene) => {
+      const created = withSwitches(scene, { stages: twoStages })
+      step(scene, acme)
+      kill(scene, { lasts: '1h' })
+      const during = [scene.rollBack(created), scene.value(flag)]
+      scene.after(2 * hour)
+      return [...during, scene.value(flag)]
+    },
+  ],
+  [
+    'and after a switch of several paths',
+    ['ACTIVE', 'ACTIVE', 'ROLLED_BACK', null],
+    (scene) => {
+      const both = ['a', flag].map((path) => ({ path: scene.at(path), values: [false] }))
+      scene.allow({ choices: [both, [{ path: scene.at(flag), variant: 'on', percents: [50] }]] })
+      const created = scene.set({ [flag]: flagOf(acme, 10) }, { stages: twoStages })
+      const used = [scene.use({ a: false, [flag]: false }), step(scene, acme)]
+      return [...used, scene.rollBack(created), scene.value(flag)]
+    },
+  ],
+  [
+    'a temporary switch pauses a creation, because its end deletes the flag',
     true,
     (scene) => {
       const created = withSwitches(scene, { stages: twoStages })
@@ -323,6 +358,66 @@ export const stepStories: readonly RoutineStory[] = [
       withSwitches(scene, { lasts: '1h' })
       scene.after(2 * hour)
       return kill(scene)
+    },
+  ],
+  [
+    'a deletion in stages leaves the switches until its last stage',
+    ['in-force', 'NOT_COVERED'],
+    (scene) => {
+      withSwitches(scene)
+      scene.set({ [flag]: null }, { stages: twoStages })
+      const during = stateOf(scene, scene.name)
+      scene.after(2 * hour)
+      return [during, kill(scene)]
+    },
+  ],
+  [
+    'and they outlast its abort',
+    ['ACTIVE', 'ROLLED_BACK', 'ACTIVE'],
+    (scene) => {
+      withSwitches(scene)
+      const deletion = scene.set({ [flag]: null }, { stages: twoStages })
+      return [kill(scene), scene.rollBack(deletion), step(scene, acme)]
+    },
+  ],
+  [
+    'they return with the flag after a rollback, a lapse or an end',
+    ['NOT_COVERED', 'ACTIVE', 'NOT_COVERED', 'ACTIVE', 'NOT_COVERED', 'ACTIVE'],
+    (scene) => {
+      withSwitches(scene)
+      const deletion = scene.set({ [flag]: null })
+      const used = [kill(scene)]
+      scene.rollBack(deletion)
+      used.push(kill(scene))
+      scene.emergency({ [flag]: null })
+      used.push(kill(scene))
+      scene.after(hour)
+      used.push(kill(scene))
+      scene.set({ [flag]: null }, { lasts: '1h' })
+      used.push(kill(scene))
+      scene.after(2 * hour)
+      return [...used, kill(scene)]
+    },
+  ],
+  [
+    'but not for a flag that was created before that end',
+    [flagOf(globex, 10), 'NOT_COVERED'],
+    (scene) => {
+      withSwitches(scene)
+      scene.set({ [flag]: null }, { lasts: '1d' })
+      scene.set({ [flag]: flagOf(globex, 10) })
+      scene.after(2 * day)
+      return [scene.value(flag), kill(scene)]
+    },
+  ],
+  [
+    'nor if the flag itself has ended meanwhile',
+    [null, 'NOT_COVERED'],
+    (scene) => {
+      withSwitches(scene, { lasts: '6h' })
+      scene.set({ [flag]: null }, { lasts: '1d' })
+      scene.after(2 * day)
+      return [scene.value(flag), kill(scene)]
     },
   ],
   [

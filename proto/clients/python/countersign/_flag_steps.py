@@ -8,8 +8,6 @@ _ON_OFF = {'variants': {'on': True, 'off': False}, 'otherwise': 'off'}
 
 def is_step(steps: dict[str, Any], bases: list[Any], value: Any) -> bool:
     """Whether the value is one of these approved flags with one of the listed shares."""
-    # A flag in a folder need not have rules.
-    bases = [*bases, []] if steps['path'].endswith('/rules') else bases
     rules = value.get('rules') if isinstance(value, dict) else value
     at = _share_rule(rules, steps['variant']) if isinstance(rules, list) else None
     # Not ==, for which True is 1.

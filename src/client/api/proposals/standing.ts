@@ -99,9 +99,8 @@ async function asStep(
     (one) => one.path === op.path && isStepOn(one, op.value, op.value),
   )
   const flag = steps.length === 0 ? undefined : await readFlagAt(source, op.path)
-  return flag?.path === op.path && steps.some((one) => isStepOn(one, flag.value, op.value))
-    ? ops
-    : undefined
+  if (flag?.path !== op.path || flag.lacksRules) return undefined
+  return steps.some((one) => isStepOn(one, flag.value, op.value)) ? ops : undefined
 }
 
 /** Reports whether the approval has a copy with the percentage that the op writes, but with other rules around it. */

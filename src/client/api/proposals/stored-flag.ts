@@ -68,12 +68,14 @@ async function readFolderFlag(source: FlagSource, path: string): Promise<Current
     const ruled = readRuled(rulesPath, value)
     return ruled !== undefined && onlyVariantOf(ruled) !== undefined
   }
-  const { rules = [] } = folder
-  const earlier = isSwitch(rules)
-    ? ((await valueBeforeSwitches(source, rulesPath, isSwitch)) ?? [])
-    : rules
+  const { rules, ...rest } = folder
+  const earlier =
+    rules !== undefined && isSwitch(rules)
+      ? await valueBeforeSwitches(source, rulesPath, isSwitch)
+      : rules
+  const before = earlier === undefined ? rest : { ...rest, rules: earlier }
   // The variants may have changed meanwhile, so that the earlier rules no longer fit them.
-  const flag = flagInFolder(path, { ...folder, rules: earlier }) ?? flagInFolder(path, folder)
+  const flag = flagInFolder(path, before) ?? flagInFolder(path, folder)
   const modRevision = entries.find((one) => one.path === rulesPath)?.modRevision ?? 0
   return flag && { ...flag, modRevision }
 }

@@ -114,8 +114,17 @@ function parseSteps(flag: StoredFlag, path: string, words: readonly string[]): F
   for (const word of words) listedValueOf(flag, { path, word, plain: word })
   const variant = stepVariantOf(flag)
   if (typeof variant !== 'string') throw badInput(`${path}: ${variant.why}`, variant.next)
+  refuseWithoutRules(flag)
   const percents = new Set(words.flatMap((word) => percentIn(word) ?? []))
   return { path: flag.path, variant, percents: [...percents] }
+}
+
+export function refuseWithoutRules(flag: StoredFlag | undefined): void {
+  if (!flag?.lacksRules) return
+  throw badInput(
+    `${flag.path} has no approved rules, and a step needs them. They may be empty.`,
+    `Add them first: countersign propose --title Rules --set '${flag.path}=[]'`,
+  )
 }
 
 function parseRange(

@@ -50,7 +50,7 @@ export async function planSwitches(
     const { path } = stored
     const own = items.filter((one) => one.path === path)
     const variant = stepVariantOf(stored)
-    if (typeof variant === 'string' && !own.some((one) => 'percents' in one))
+    if (typeof variant === 'string' && !stored.lacksRules && !own.some((one) => 'percents' in one))
       await add({ path, variant, percents: usualPercents }, 'steps')
     const off = killVariantOf(stored.flag)
     const killed = meaningOfWord(stored, off, off)

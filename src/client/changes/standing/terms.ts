@@ -13,6 +13,7 @@ import { CountersignError } from '../../../base/errors.js'
 import { badInput, usage } from '../../../base/failures.js'
 import { splitList } from '../../../base/text.js'
 import {
+  readFlagAt,
   refusalOfSecrets,
   refuseMalformedFlags,
   requireLevel,
@@ -24,7 +25,13 @@ import { momentText, parseMoment } from '../../../domain/formats/index.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import { stepsAmong } from '../../../domain/flags/index.js'
 import { isDuration, parseLasts } from '../typed-input.js'
-import { parseForm, readChoices, type ChoiceOptions, type TermsAccess } from './choices.js'
+import {
+  parseForm,
+  readChoices,
+  refuseWithoutRules,
+  type ChoiceOptions,
+  type TermsAccess,
+} from './choices.js'
 import { parseTime } from '../../../base/time-text.js'
 
 export interface TermOptions extends ChoiceOptions {
@@ -101,8 +108,13 @@ async function readAllowed(
   }
   if (!hasChoices) {
     // Renewing several at once alters no terms.
-    if (kept?.choices !== undefined)
-      return { choices: options.renew ? withoutCopies(access, kept.choices) : kept.choices }
+    if (kept?.choices !== undefined) {
+      if (!options.renew) return { choices: kept.choices }
+      const choices = withoutCopies(access, kept.choices)
+      for (const [one] of choices.filter((choice) => !kept.choices?.includes(choice)))
+        if (one && 'percents' in one) refuseWithoutRules(await readFlagAt(access.client, one.path))
+      return { choices }
+    }
     if (kept !== undefined) return definedFields(kept, ['forms'])
     throw usage('Nothing to allow was given.', 'Add --set PATH=VALUES, --choice or --form.')
   }

@@ -47,17 +47,15 @@ const isEmpty = (match: Json = {}): boolean =>
 
 /** Reports whether the value is the base with one of the listed shares. */
 export function isStepOn(
-  { path, variant, percents }: FlagSteps,
+  { variant, percents }: FlagSteps,
   base: Json | undefined,
   value: Json,
 ): boolean {
   const rules = isObject(value) ? (value['rules'] ?? null) : value
   const rule = isList(rules) ? rules[shareRuleOf(rules, variant)] : undefined
   const percent = percents.find((one) => isObject(rule) && rule['percent'] === one)
-  // A flag in a folder need not have rules.
-  const whole = base === undefined && path.endsWith('/rules') ? [] : base
-  if (percent === undefined || whole === undefined) return false
-  const step = withShare(whole, variant, percent)
+  if (percent === undefined || base === undefined) return false
+  const step = withShare(base, variant, percent)
   return step !== undefined && canonicalText(step) === canonicalText(value)
 }
 

@@ -43,7 +43,7 @@ export function isProvenStep(
   const value = ops[0] && openedValue(ops[0], values)
   if (value === undefined) return false
   return stepsFor(document, ops).some((steps) =>
-    [undefined, ...state.basesAt(steps.path)].some((base) => isStepOn(steps, base, value)),
+    state.basesAt(steps.path).some((base) => isStepOn(steps, base, value)),
   )
 }
 

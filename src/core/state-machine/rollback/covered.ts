@@ -34,6 +34,7 @@ import {
   findTemporaryBefore,
   sparedPaths,
   holdsValueOf,
+  holdsStepOf,
 } from './rests-on.js'
 import { checkRestoresNoAccess } from './revocations.js'
 
@@ -153,7 +154,12 @@ function checkUntouched(
 ): Refusal | null {
   const since = paths.filter((path) => !stillRestsOn(state, activation, path))
   if (since.length === 0) return null
-  const areChosen = overChoices && since.every((path) => isOnlyChosenSince(state, activation, path))
+  // A rollout can always be aborted, whatever lies between it and its step.
+  const isAbort = isRollingOut(state.changes.get(activation.changeId))
+  const isChosen = (path: Path): boolean =>
+    (isAbort && holdsStepOf(state, activation.index, path)) ||
+    isOnlyChosenSince(state, activation, path)
+  const areChosen = overChoices && since.every(isChosen)
   if (areChosen && paths.some((path) => hasOrRegains(state, activation, path))) return null
   return refusal('ROLLBACK_CONFLICT', machineText.writtenSince({ list: namePaths(since) }), {
     paths: since.map((path) => ({ path, by: lastWriter(state, path) ?? '' })),

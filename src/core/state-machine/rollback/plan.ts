@@ -47,6 +47,7 @@ import {
   isOnlyChosenSince,
   findUndoneUnderChoice,
   sparedPaths,
+  holdsStepOf,
 } from './rests-on.js'
 import { findRevocations, sealsForNewKey, withTwoForPolicies } from './revocations.js'
 
@@ -375,10 +376,13 @@ function notInverse(text: (values: { path: Path }) => string, path: Path): Refus
 
 /**
  * Returns the paths of an unfinished rollout that have been overwritten. Only an emergency or a choice can do that, and all
- * readers have its value, so a rollback leaves these paths alone.
+ * readers have its value, so a rollback leaves these paths alone. A step does not count, because it has the rollout's own
+ * rules. One beneath a temporary switch goes at the end of that.
  */
 export function overwrittenPaths(state: State, change: ChangeRow): readonly Path[] {
   if (!isUnfinished(change)) return []
-  const [first] = change.rollout.moves
-  return change.paths.filter((path) => state.writeIndex.lastRevision(path) !== first?.index)
+  const index = change.rollout.moves[0]?.index ?? 0
+  return change.paths.filter(
+    (path) => state.writeIndex.lastRevision(path) !== index && !holdsStepOf(state, index, path),
+  )
 }

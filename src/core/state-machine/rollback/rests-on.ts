@@ -269,6 +269,11 @@ export function holdsValueOf(
 ): boolean {
   const revision = state.writeIndex.revisionBefore(path, below) ?? 0
   if (isSame(contentAt(state, path, revision), contentAt(state, path, index))) return true
+  return holdsStepOf(state, index, path, below)
+}
+
+/** Reports whether the path had, before `below`, a step that was made from its write at this index. */
+export function holdsStepOf(state: State, index: Revision, path: Path, below = Infinity): boolean {
   return (
     hasFeature(state.governance, 'flagSteps') &&
     findHolderBefore(state, path, below)?.stepBase === index

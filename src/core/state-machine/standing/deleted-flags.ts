@@ -5,7 +5,6 @@ import { sortedIds } from '../../approval/governed.js'
 import { vitalPathOf } from '../../approval/rules/flag-steps.js'
 import { flagPathsOf } from '../../approval/rules/standing.js'
 import type { Hex16, Op, Path } from '../../approval/types.js'
-import { compareCodeUnits } from '../../signing/json.js'
 import type { ApplyContext } from '../apply-context.js'
 import type { State } from '../state/state.js'
 import { findStanding } from './in-force.js'
@@ -36,14 +35,14 @@ export function endSwitchesOfDeleted(
   const deleted = deletedBy(ops)
   // A switch may set a flag that has no value. Undoing that deletes nothing that people have approved.
   if (deleted.size === 0 || changes.get(writer)?.isChoice) return
+  const isOwn = state.activationOf(changes.get(writer))?.index === index
   for (const name of sortedIds(governance.standing.keys())) {
     const document = governance.standing.get(name)
     const paths = document ? flagsDeletedBy(state, document, deleted) : []
     const change = paths.length === 0 ? undefined : findStanding(state, name)?.change
     if (change === undefined) continue
-    const deletedFlags = [...new Set([...(change.deletedFlags ?? []), ...paths])].sort(
-      compareCodeUnits,
-    )
+    const added = paths.map((path) => (isOwn ? { path, changeId: writer } : { path }))
+    const deletedFlags = [...(change.deletedFlags ?? []), ...added]
     changes.put(change.changeId, { ...change, deletedFlags, updatedIndex: index })
   }
 }

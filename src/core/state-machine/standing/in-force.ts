@@ -1,14 +1,16 @@
 /** Decides whether a standing approval still holds, under the rules and people of this moment. */
 import type { RuleCheck, StandingApproval } from '../../approval/documents/types.js'
+import { atPath } from '../../approval/forms/path-list.js'
 import { limits } from '../../approval/limits.js'
 import { isKeyAdmitted, whyNotEntitled } from '../../approval/rules/approvals.js'
 import { requiredChecks } from '../../approval/rules/checks.js'
+import { vitalPathOf } from '../../approval/rules/flag-steps.js'
 import { evaluateQuorum } from '../../approval/rules/quorum.js'
 import { minimumForStanding } from '../../approval/rules/standing.js'
 import { ticketRefusal } from '../../approval/rules/tickets.js'
 import type { State } from '../state/state.js'
 import { standingPathOf } from '../../approval/standing-path.js'
-import type { Hex16, Id, Ms, Tier } from '../../approval/types.js'
+import type { Hex16, Id, Ms, Path, Tier } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
 import { invariant } from '../../../base/invariant.js'
 import { shortId } from '../../../base/short-id.js'
@@ -16,7 +18,15 @@ import type { ApplyContext, BindingRules, ReadContext } from '../apply-context.j
 import { approverKey } from '../counted-approvals.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import type { Activation, CountedApproval } from '../events.js'
-import { dayMs, dayOf, type ChangeRow, type Suspension } from '../state/records.js'
+import { writeBefore } from '../rollback/rests-on.js'
+import { isRollingOut } from '../state/change-index.js'
+import {
+  dayMs,
+  dayOf,
+  type ChangeRow,
+  type DeletedFlag,
+  type Suspension,
+} from '../state/records.js'
 import type { Governed } from '../../approval/governed.js'
 import { machineText } from '../../../base/refusals/machine-texts.js'
 
@@ -48,7 +58,7 @@ export function checkInForce(
 ): Refusal | null {
   const { name, document, change } = standing
   const { suspended } = change
-  if (hasEnded(standing)) return flagDeleted(name)
+  if (hasEnded(context.state, standing)) return flagDeleted(name)
   if (now >= document.until) return notInForce(name, 'expired', 'has expired')
   if (document.until > now + limits.lastsMsMax) {
     return notInForce(name, 'expired', 'would last too long, because log time was set back')
@@ -67,11 +77,35 @@ export function checkInForce(
 }
 
 /** Reports whether each of its choices writes a flag that has been deleted. */
-export function hasEnded({ document, change: { deletedFlags } }: Standing): boolean {
-  if (deletedFlags === undefined) return false
-  return (document.choices ?? []).every((choice) =>
-    choice.some(({ path }) => deletedFlags.includes(path)),
-  )
+export function hasEnded(state: State, { document, change }: Standing): boolean {
+  const ended = endedPaths(state, change)
+  if (ended.length === 0) return false
+  return (document.choices ?? []).every((choice) => choice.some(({ path }) => ended.includes(path)))
+}
+
+/** Takes the change of a standing approval, and returns the paths at which a deletion has ended its switches. */
+export function endedPaths(state: State, { deletedFlags = [] }: ChangeRow): readonly Path[] {
+  return deletedFlags.filter((one) => !outlives(state, one)).map(({ path }) => path)
+}
+
+/** Reports whether readers still have the very flag that was deleted, or have got it back. */
+function outlives(state: State, { path, changeId = '' }: DeletedFlag): boolean {
+  const deletion = state.changes.get(changeId)
+  if (deletion === undefined) return false
+  const { closed, end, paths } = deletion
+  const undoneAt = closed?.index ?? end?.over?.index
+  const vital = atPath(paths, vitalPathOf(path)) ?? path
+  if (undoneAt === undefined) {
+    if (!isRollingOut(deletion)) return false
+  } else if (end?.over?.extendedBy === undefined) {
+    // An undoing need not bring the flag back. An extension has an entry of its own.
+    if (writeBefore(state, vital, undoneAt + 1)?.content.kind === 'deleted') return false
+  }
+  // Anything but a switch that was written meanwhile is a later flag.
+  let write = writeBefore(state, vital, undoneAt ?? Infinity)
+  while (write !== undefined && state.changes.get(write.changeId)?.isChoice)
+    write = writeBefore(state, vital, write.modRevision)
+  return write?.changeId === changeId
 }
 
 export function flagDeleted(name: Id): Refusal {

@@ -62,7 +62,7 @@ function isUndone(state: State, change: ChangeRow, path: Path): boolean {
 export function checkStep(
   context: ReadContext,
   steps: readonly FlagSteps[],
-  { ops: [op], standing: name = '' }: ProposeBody,
+  { ops: [op], standing: name = '', stages }: ProposeBody,
   partsOf: () => Parts,
 ): Refusal | null {
   if (op === undefined || steps.length === 0) return null
@@ -71,19 +71,27 @@ export function checkStep(
   const base = findBase(context.state, path)
   if (base === 'too-deep')
     return notCovered(name, `finds the rules of ${path} beneath too many switches. ${again}`)
-  const from = valueIn(base?.content)
-  const to = valueIn(contentAfter(op, partsOf()))
-  const isPlain = base?.content.kind !== 'sealed' && to !== undefined && !refersToSecret(to)
-  if (!isPlain || !steps.some((one) => isStepOn(one, from, to)))
-    return notCovered(name, `covers only its listed shares of the approved flag ${path}`)
-  if (base === undefined) return null
+  if (base === undefined) return notCovered(name, `finds no approved value at ${path}. ${again}`)
+  // It comes before the comparison, whose answer would confirm a guess at a redacted flag.
   if (isHiddenFromReaders(context, base))
     return notCovered(name, `has no step that all readers of ${path} could verify. ${again}`)
-  return checkSettled(context.state, base)
+  const from = valueIn(base.content)
+  const to = valueIn(contentAfter(op, partsOf()))
+  const isPlain = base.content.kind !== 'sealed' && to !== undefined && !refersToSecret(to)
+  if (!isPlain || !steps.some((one) => isStepOn(one, from, to)))
+    return notCovered(name, `covers only its listed shares of the approved flag ${path}`)
+  return checkSettled(context.state, base, { isStaged: stages !== undefined })
 }
 
-/** A step would make the rules of its base permanent, and give them to all readers. Only a new flag need not wait. */
-function checkSettled(state: State, base: WriteRow): Refusal | null {
+/**
+ * A step would make the rules of its base permanent, and give them to all readers. Only a new flag need not wait, and only
+ * for a step without stages, which the abort of the creation can take along.
+ */
+function checkSettled(
+  state: State,
+  base: WriteRow,
+  { isStaged }: { readonly isStaged: boolean },
+): Refusal | null {
   const { path, modRevision } = base
   const index = modRevision + 1
   const waitFor = (changeId: string, what: string): Refusal =>
@@ -95,7 +103,7 @@ function checkSettled(state: State, base: WriteRow): Refusal | null {
   if (temporary) return waitFor(temporary.changeId, 'is temporary. Wait for its end')
   const emergency = findUnratified(state, base)
   if (emergency) return waitFor(emergency.changeId, 'is an emergency. Have it ratified first')
-  return !createsFlag(state, base) && findUnfinishedBefore(state, { index }, path)
+  return (isStaged || !createsFlag(state, base)) && findUnfinishedBefore(state, { index }, path)
     ? waitFor(base.changeId, 'is rolling out. Wait for its last stage')
     : null
 }
@@ -108,5 +116,5 @@ export function stepBaseOf(
   const document = state.governance.standing.get(standing)
   const [steps] = document ? stepsFor(document, ops) : []
   const base = steps && findBase(state, steps.path)
-  return steps === undefined || base === 'too-deep' ? {} : { stepBase: base?.modRevision ?? 0 }
+  return base === undefined || base === 'too-deep' ? {} : { stepBase: base.modRevision }
 }

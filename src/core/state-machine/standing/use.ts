@@ -27,6 +27,7 @@ import {
   approvedTier,
   checkInForce,
   checkStillApproved,
+  endedPaths,
   findStanding,
   flagDeleted,
   type Standing,
@@ -61,7 +62,7 @@ export function checkUse(
   return (
     checkCovered(document, body, state.governance, { isStep: steps.length > 0 }) ??
     checkReach(state, { name, person, paths: ops.map(({ path }) => path), rules: binding.rules }) ??
-    (change.deletedFlags?.some((path) => atPath(ops, path)) ? flagDeleted(name) : null) ??
+    (endedPaths(state, change).some((path) => atPath(ops, path)) ? flagDeleted(name) : null) ??
     checkInForce(context, standing, { goesBack: goesBack(state, standing, body, partsOf) }) ??
     // It comes after the right to read, or its answer would confirm a guess at a restricted flag.
     checkStep(context, steps, body, partsOf) ??

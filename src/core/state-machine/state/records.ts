@@ -146,16 +146,23 @@ export interface ChangeRow extends Salted {
   readonly standing?: Id
   /** Set on a use that needed no further approval. */
   readonly isChoice?: true
-  /** For a step of a flag: the revision of the write that it was made from, or 0 if there is none (feature level 19). */
+  /** For a step of a flag: the revision of the write that it was made from (feature level 19). */
   readonly stepBase?: Revision
-  /** For a standing approval: the paths of its flags that have been deleted since, sorted (feature level 19). */
-  readonly deletedFlags?: readonly Path[]
+  /** For a standing approval: the deletions of its flags since, oldest first (feature level 19). */
+  readonly deletedFlags?: readonly DeletedFlag[]
   /** For a standing approval: the uses on the last day that had one, in days since the Unix epoch. */
   readonly uses?: { readonly day: number; readonly count: number }
   /** Set on a standing approval, until a renewal replaces it. */
   readonly suspended?: Suspension
   /** Set when a temporary change is activated (feature level 16). */
   readonly end?: End
+}
+
+export interface DeletedFlag {
+  /** The path that the switches write. */
+  readonly path: Path
+  /** The change that deletes the flag. It is absent if a pre-approved rollback or an end did, which nothing undoes. */
+  readonly changeId?: Hex16
 }
 
 export interface Suspension {

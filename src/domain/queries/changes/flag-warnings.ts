@@ -96,7 +96,7 @@ function warnOfEnded(state: State, ops: readonly Op[]): readonly string[] {
   )
   if (names.length === 0) return []
   return [
-    `Deleting a flag ends its switches, even if the deletion is rolled back: ${firstFew(sortedIds(names), warningsMax)}.`,
+    `Deleting a flag ends its switches, and a later flag of its name needs new ones: ${firstFew(sortedIds(names), warningsMax)}.`,
   ]
 }
 

@@ -87,7 +87,7 @@ function findUsable(state: State, name: Id): Standing | undefined {
   const standing = findStanding(state, name)
   if (standing === undefined || standing.document.until <= state.logTime) return undefined
   const { change } = standing
-  return !hasEnded(standing) &&
+  return !hasEnded(state, standing) &&
     change.suspended === undefined &&
     checkSameEpoch(state, change) === null
     ? standing

@@ -6,6 +6,7 @@ import type { Json, JsonObject } from '../../../../src/core/signing/index.js'
 import { customers, onOff, share } from '../../../domain/flags/examples.js'
 import { day, hour, json, monday, opsOf } from '../../../support/state-machine/harness.js'
 import { quorum, type ReceiptHarness } from '../../../support/state-machine/receipt-harness.js'
+import { twoStages } from '../../../support/state-machine/routine-scene.js'
 import { detached, flagOf } from '../../../support/state-machine/step-stories.js'
 import { bodyOf, forged } from '../../../system/clients/forged-receipt.js'
 import {
@@ -80,7 +81,17 @@ export async function honestSteps() {
       approved(it, { [path]: flagOf('globex', 1) })
       return chosen(it, { [path]: flagOf('globex', 0) })
     }),
-    withoutRules: await receiptOf((it) => chosen(it, { [rulesPath]: [share(50)] })),
+    emptyRules: await receiptOf((it) => {
+      approved(it, { [rulesPath]: [] })
+      return chosen(it, { [rulesPath]: [share(50)] })
+    }),
+    abortedCreation: await receiptOf((it) => {
+      const set = { [rulesPath]: [customers('acme')] }
+      const { changeId } = it.carry({ by: 'alice', set, stages: twoStages }, quorum)
+      chosen(it, { [rulesPath]: [customers('acme'), share(50)] })
+      for (const by of quorum) it.askRollback(by, changeId)
+      return changeId
+    }),
     rolledBack: await receiptOf((it) => {
       step(it)
       const changeId = chosen(it, { [path]: flagOf('acme', 0) })
@@ -124,6 +135,11 @@ export async function forgedSteps(): Promise<readonly ForgedLineage[]> {
       },
     }),
   })
+  const inFolder = await receiptOf((it) => {
+    approved(it, { [rulesPath]: [some(1)] })
+    return chosen(it, { [rulesPath]: [some(50)] })
+  })
+  const forAll = { ...bodyOf(inFolder.revision), ops: json(opsOf({ [rulesPath]: [share(50)] })) }
   const evil = flagOf('evil', 50)
   const undecided = (name: string, receipt: Receipt): ForgedLineage => ({
     name,
@@ -141,6 +157,7 @@ export async function forgedSteps(): Promise<readonly ForgedLineage[]> {
     undecided('a step with other rules', writing(evil)),
     undecided('a step with an unlisted share', writing(flagOf('acme', 51))),
     undecided('a step without its rules', writing(onOff(share(50)))),
+    undecided('a step in a folder without its rules', forged(inFolder, { proposal: forAll })),
     undecided('a step that is a list', writing([share(50)])),
     undecided('a step without its base', withSteps(plain, ...approval)),
     undecided(

@@ -17,6 +17,7 @@ await t.test(
     for (const [name, receipt] of Object.entries(honest))
       t.match(outcome(receipt), /^valid: .* proven from genesis/, name)
     t.ok(honest.rolledBack.takenBack)
+    t.ok(honest.abortedCreation.takenBack)
     t.ok(honest.restoredByEnd.takenBack)
     t.equal(honest.afterOthers.lineage?.before.length, 2, 'earlier steps are left out')
   },
