@@ -21,7 +21,8 @@ export {
   type PullRequestOrigin,
 } from './plan/pull-request-change.js'
 export { planLayouts } from './layouts/plan-layouts.js'
-export { readSettings, type Setting, type Placing } from './read/read-settings.js'
+export { readSettings } from './read/read-settings.js'
+export type { Setting, Placing } from './read/setting.js'
 export {
   maskedValue,
   maskSealed,

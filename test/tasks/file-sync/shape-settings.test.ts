@@ -4,11 +4,8 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
 import { layoutValue } from '../../../src/core/approval/index.js'
-import {
-  compareSettings,
-  settingsIn,
-  type Setting,
-} from '../../../src/tasks/file-sync/read/read-settings.js'
+import { compareSettings, settingsIn } from '../../../src/tasks/file-sync/read/read-settings.js'
+import type { Setting } from '../../../src/tasks/file-sync/read/setting.js'
 import { shapeSettings, type Shaping } from '../../../src/tasks/file-sync/read/shape-settings.js'
 import { opOf, splitImport } from '../../../src/tasks/file-sync/plan/split-import.js'
 import { generateIdentity, sealJson } from '../../../src/client/api/index.js'

@@ -7,13 +7,8 @@ import { writtenBy } from '../plan/change-ids.js'
 import { FileBase } from './file-base.js'
 import type { KnownSecrets, SecretComparer } from '../secrets/known-secrets.js'
 import { LocalState } from './local-state.js'
-import {
-  compareSettings,
-  plainOf,
-  readActive,
-  type Setting,
-  type ValueRemark,
-} from '../read/read-settings.js'
+import { compareSettings, plainOf, readActive, type ValueRemark } from '../read/read-settings.js'
+import type { Setting } from '../read/setting.js'
 import { shapeForCluster, type ClusterShaping } from '../read/shape-for-cluster.js'
 import { shapeFiles, shapeSettings, type Stored } from '../read/shape-settings.js'
 import {

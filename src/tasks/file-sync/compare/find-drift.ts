@@ -10,7 +10,7 @@ import { iniSigns } from '../pull/choose-spelling.js'
 import type { FileComparison } from './compare-files.js'
 import { readInheritedLayout } from '../layouts/inherited-layout.js'
 import { planLayouts, type Comparing } from '../layouts/plan-layouts.js'
-import type { Setting } from '../read/read-settings.js'
+import type { Setting } from '../read/setting.js'
 import { asSealed, isStructured, maskSealed } from '../secrets/secrets.js'
 import { isDrift } from './verdicts.js'
 

@@ -9,7 +9,8 @@ import { openRevision, type CountersignClient } from '../../../client/api/index.
 import { isOfPrefix, isOfSource, writesIn } from '../plan/change-ids.js'
 import type { WorkingCopy } from './compare-files.js'
 import { isOfPullRequestFor } from '../plan/pull-request-change.js'
-import { readSettings, type Placing, type Setting } from '../read/read-settings.js'
+import { readSettings } from '../read/read-settings.js'
+import type { Placing, Setting } from '../read/setting.js'
 
 export interface WriteOrigin {
   /** `no file` also stands for an import of a folder above, in which the path alone decides the file. */

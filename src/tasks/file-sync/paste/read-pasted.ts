@@ -6,7 +6,8 @@ import {
   readValuesText,
   type SettingsFormat,
 } from '../../../domain/formats/index.js'
-import { refuseCollisions, settingsIn, type Setting } from '../read/read-settings.js'
+import { refuseCollisions, settingsIn } from '../read/read-settings.js'
+import type { Setting } from '../read/setting.js'
 
 export interface Pasted {
   /** The prefix for the settings. It ends in "/". */

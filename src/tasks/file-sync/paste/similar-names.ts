@@ -8,7 +8,8 @@ import {
 } from '../../../core/approval/index.js'
 import { flatVariableName } from '../../../domain/formats/index.js'
 import type { EntryView } from '../../../domain/queries/index.js'
-import { refuseCollisions, type Setting } from '../read/read-settings.js'
+import { refuseCollisions } from '../read/read-settings.js'
+import type { Setting } from '../read/setting.js'
 import { shapeFiles } from '../read/shape-settings.js'
 
 /** Returns the cluster's path for each such path of the file. Names are compared as policies compare them. */

@@ -4,7 +4,8 @@
  */
 import { expansionsIn } from '../../../domain/formats/index.js'
 import type { DiffView } from '../../../domain/queries/index.js'
-import { plainOf, type Setting } from '../read/read-settings.js'
+import { plainOf } from '../read/read-settings.js'
+import type { Setting } from '../read/setting.js'
 
 const notesMax = 100
 const noteLengthMax = 300

@@ -17,7 +17,7 @@ import { findDrift, readLayoutRules, type Drift } from '../compare/find-drift.js
 import { withDigests } from '../read/named-settings.js'
 import { proposeLayouts } from '../layouts/propose-layouts.js'
 import { mayHold } from '../read/read-folder.js'
-import { type Setting } from '../read/read-settings.js'
+import type { Setting } from '../read/setting.js'
 import { findMovedParts } from '../secrets/former-secrets.js'
 import { carrySecrets, sealSecrets, type Sealing } from '../secrets/seal-secrets.js'
 import { refuseReferences } from './refuse-references.js'

@@ -3,7 +3,7 @@ import { badInput } from '../../../base/failures.js'
 import { namesOf } from '../../../client/changes/path-names.js'
 import { isRawMap, spellingOf } from '../../../domain/formats/index.js'
 import type { DiffView } from '../../../domain/queries/index.js'
-import type { Setting } from '../read/read-settings.js'
+import type { Setting } from '../read/setting.js'
 
 /** Only edits count, so a line that was imported earlier holds up no other. The error quotes no value, which may be secret. */
 export function refuseReferences(edits: readonly DiffView[], settings: readonly Setting[]): void {

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { expansionsIn, Plain, type Spelling } from '../../../domain/formats/index.js'
 import { notedExpansions } from '../plan/expansion-notes.js'
-import type { Setting } from '../read/read-settings.js'
+import type { Setting } from '../read/setting.js'
 import type { SpellingDoubt } from '../compare/trace-writes.js'
 import type { WriteOrigin } from '../compare/write-origins.js'
 

@@ -1,7 +1,8 @@
 /** `pull` adds or removes a setting only where it knows that a colleague did so to this file. This finds the others. */
 import { isEmptyMapping, listOfPart } from '../../../domain/formats/index.js'
 import type { EntryView } from '../../../domain/queries/index.js'
-import { plainOf, type Setting } from '../read/read-settings.js'
+import { plainOf } from '../read/read-settings.js'
+import type { Setting } from '../read/setting.js'
 import type { Doubt, Traced } from '../compare/trace-writes.js'
 import type { WriteOrigin } from '../compare/write-origins.js'
 

@@ -10,7 +10,7 @@ import type { FileComparison, WorkingCopy } from '../compare/compare-files.js'
 import { foldersOver, withDoubts } from './find-doubts.js'
 import { findLostSecrets, findStaying, isClosed } from './lost-secrets.js'
 import { mayHold, type LeftOut } from '../read/read-folder.js'
-import type { Setting } from '../read/read-settings.js'
+import type { Setting } from '../read/setting.js'
 import { traceWrites, type Traced } from '../compare/trace-writes.js'
 import type { Divergence } from '../compare/verdicts.js'
 import {

@@ -12,7 +12,7 @@ import {
 } from '../../../domain/formats/index.js'
 import { spellerOf } from './choose-spelling.js'
 import type { Pulled } from './plan-pull.js'
-import type { Setting } from '../read/read-settings.js'
+import type { Setting } from '../read/setting.js'
 
 /** `own` are the settings that the file has now. `keepsQuotes` is true if layouts record the quotes of imports. */
 export function spellPulled(

@@ -2,22 +2,9 @@
 import { badInput } from '../../../base/failures.js'
 import { isAtOrBelow, isPath, pathOfName } from '../../../core/approval/index.js'
 import { flagsFolder } from '../../../domain/flags/index.js'
-import {
-  convertFlags,
-  valueAt,
-  type ConvertedFlags,
-  type RawValue,
-} from '../../../domain/formats/index.js'
+import { convertFlags, valueAt, type RawValue } from '../../../domain/formats/index.js'
 import { escapeLine } from '../../../domain/wording/review/index.js'
-import type { Placing, Setting } from './read-settings.js'
-
-export interface Conversion {
-  readonly product: ConvertedFlags['product']
-  /** For the author and the approvers. They are not escaped. */
-  readonly notes: readonly string[]
-  /** The paths of the flags that could not be converted. */
-  readonly leftOut: readonly string[]
-}
+import type { Conversion, Placing, Setting } from './setting.js'
 
 /** Returns undefined for any other file, and if the author has chosen the levels. Throws INPUT_INVALID. */
 export function convertedSettings(

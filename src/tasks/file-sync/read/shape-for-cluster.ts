@@ -3,7 +3,7 @@ import { ruleMatches } from '../../../core/approval/index.js'
 import type { SealTarget } from '../../../client/api/index.js'
 import { readPolicies, type ClusterReads } from '../../../client/api/internal.js'
 import { readReadership } from '../../../client/changes/index.js'
-import type { Setting } from './read-settings.js'
+import type { Setting } from './setting.js'
 import { shapeSettings, type Shaping, type Stored } from './shape-settings.js'
 import { fieldPathOf } from '../../../domain/formats/index.js'
 

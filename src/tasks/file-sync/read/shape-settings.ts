@@ -26,7 +26,8 @@ import {
 } from '../../../domain/formats/index.js'
 import type { EntryView } from '../../../domain/queries/index.js'
 import type { Json } from '../../../core/signing/index.js'
-import { plainOf, settingsIn, type Setting } from './read-settings.js'
+import { plainOf, settingsIn } from './read-settings.js'
+import type { Setting } from './setting.js'
 import { splitSecrets, type Splitting } from '../secrets/split-secrets.js'
 
 export type Stored = Pick<EntryView, 'path' | 'content'>

@@ -7,7 +7,8 @@ import type { DiffView, EntryView } from '../../../domain/queries/index.js'
 import { openRevision } from '../../../client/api/index.js'
 import type { ClusterReads } from '../../../client/api/internal.js'
 import type { KnownSecrets, SecretComparer } from './known-secrets.js'
-import { plainOf, type Setting } from '../read/read-settings.js'
+import { plainOf } from '../read/read-settings.js'
+import type { Setting } from '../read/setting.js'
 import type { Divergence } from '../compare/verdicts.js'
 
 const changesMax = 50

@@ -16,7 +16,8 @@ import {
 } from '../../../domain/formats/index.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 import type { EntryContent } from '../../../core/state-machine/index.js'
-import { plainOf, type Setting } from '../read/read-settings.js'
+import { plainOf } from '../read/read-settings.js'
+import type { Setting } from '../read/setting.js'
 import { pathsWithSecrets } from './secrets.js'
 
 /** The sets have paths of settings and of fields. */
