@@ -120,6 +120,7 @@ export async function loneMachine(
       }),
     listServices: () => Promise.reject(new Error('A lone machine hears of no replicas.')),
     getService: () => Promise.reject(new Error('A lone machine hears of no replicas.')),
+    simulate: () => Promise.reject(new Error('A lone machine hears of no replicas.')),
     listIncidents: (query) =>
       Promise.resolve({
         value: machine.reads.incidents({ limit: query?.limit ?? 1000 }),

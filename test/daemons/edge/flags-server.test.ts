@@ -178,7 +178,8 @@ await t.test('a public flag is found by its escaped name too', async (t) => {
   const edge = await openEdge(t)
   edge.write({ 'flags/a~3Ab': forGlobexAnd(40), 'public-flags/a~3Ab': true, 'flags/a~3Ac': true })
   t.strictSame(await edge.keys(), ['a:b'])
-  const ask = async (key: string) => (await edge.post(`/prod/shop${all}/${key}`)).json()
+  const ask = async (key: string): Promise<unknown> =>
+    (await edge.post(`/prod/shop${all}/${key}`)).json()
   t.strictSame(await ask('a~3Ab'), { ...((await ask('a:b')) as object), key: 'a~3Ab' })
   t.match(await ask('a~3Ac'), { errorCode: 'FLAG_NOT_FOUND' })
 })
