@@ -122,6 +122,15 @@ const stacked = (lasts: string): Story => [
   ...at('0s'),
 ]
 
+const steps = allow({ choices: [[{ path: flag, variant: 'on', percents: [50] }]] })
+const flagOf = (value: number, percent?: number): Values => ({
+  [flag]: {
+    variants: { on: value, off: 0 },
+    otherwise: 'off',
+    ...(percent !== undefined && { rules: [{ percent, variant: 'on' }] }),
+  },
+})
+
 const accepted: Readonly<Record<string, readonly Story[]>> = {
   'a listed value and one of a range': [allow(), use(2, off), use(3, { [size]: 20 })],
   'the count begins again each day': [allow({ perDay: 1 }), use(2, off), at('1d'), use(3, on)],
@@ -133,6 +142,7 @@ const accepted: Readonly<Record<string, readonly Story[]>> = {
     use(3, { [size]: 9 }),
     rollBack(2, { [size]: 2 }),
   ],
+  'a step goes with its base': [steps, set(2, flagOf(1)), use(3, flagOf(1, 50)), rollBack(2, on)],
   'a form with one human': [form(tag), deploy({ [tag]: 'v2' }, 'bob')],
   'an end during a freeze': [offForAnHour, freeze, ends('1h', 2, on)],
   'an end suspends nothing': [allow(), offForAnHour, ends('1h', 2, on), use(3, off)],
@@ -156,6 +166,20 @@ const accepted: Readonly<Record<string, readonly Story[]>> = {
 
 const rejected: readonly (readonly [kind: string, ...Story[]])[] = [
   ['standing approval without the quorum of its paths', allow({}, 1, ['dev', 'eve'])],
+  ['use of a value that nobody signed', steps, set(2, flagOf(1)), use(3, flagOf(1, 51))],
+  [
+    'step with rules that nobody signed',
+    steps,
+    set(2, flagOf(1)),
+    set(3, flagOf(2)),
+    use(4, flagOf(1, 50)),
+  ],
+  [
+    'step gives its base more than it had',
+    steps,
+    set(2, flagOf(1), { lasts: '1h' }),
+    use(3, flagOf(1, 50)),
+  ],
   ['standing approval too long', allow({ until: ms('91d') })],
   ['standing approval reaches the rules', allow({ choices: [[{ ...flags, path: document }]] })],
   [

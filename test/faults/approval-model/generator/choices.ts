@@ -1,10 +1,11 @@
 /** Random standing approvals, and values that fit them or nearly do. */
-import { pathsOf } from '../model/choices.js'
+import { pathsOf, plain } from '../model/choices.js'
+import { baseOf, withShare } from '../model/flag-steps.js'
 import type { Ledger } from '../model/ledger.js'
 import { isSetting, ms } from '../model/terms.js'
 import type { Allowed, Contents, Json, Standing } from '../model/terms.js'
 import { humans } from '../world.js'
-import { randomContents } from './contents.js'
+import { randomContents, randomFlag } from './contents.js'
 import type { Dice } from './dice.js'
 
 /** Everybody can read a standing approval, so its values have no marks. */
@@ -47,7 +48,12 @@ export function randomStanding(dice: Dice, ledger: Ledger): Standing {
     people: [dice.pick(humans), ...(dice.uses('pipeline') ? ['pipeline'] : [])],
     groups: dice.sample(['oncall', 'operators', 'leads'], dice.int(0, 1)),
     stages: dice.pick(['none', 'none', 'required'] as const),
-    choices: sets.map((set) => set.map((path) => randomAllowed(dice, path))),
+    choices: [
+      ...sets.map((set) => set.map((path) => randomAllowed(dice, path))),
+      ...(dice.has('flags') ? paths : []).map((path) => [
+        { path, variant: 'on', percents: [10, 50] },
+      ]),
+    ],
   }
 }
 
@@ -56,16 +62,25 @@ function randomAllowed(dice: Dice, path: string): Allowed {
   return { path, min: 2, max: 4, type: dice.pick(['integer', 'number', 'text'] as const) }
 }
 
-function valueWithin(dice: Dice, allowed: Allowed): Json {
+function valueWithin(dice: Dice, { writes }: Ledger, allowed: Allowed): Json {
   if ('values' in allowed) return dice.pick(allowed.values)
+  if ('percents' in allowed) {
+    const latest = writes.get(allowed.path)
+    const flag = dice.weighted([
+      [8, plain(baseOf(allowed.path, latest)?.content) ?? null],
+      [2, plain(latest?.previous?.content) ?? null],
+      [1, randomFlag(dice)],
+    ])
+    return withShare(flag, allowed.variant, dice.pick(allowed.percents))
+  }
   const number = dice.int(allowed.min, allowed.max)
   return allowed.type === 'text' ? String(number) : number
 }
 
-export function fittingValues(dice: Dice, terms: Standing): Contents {
+export function fittingValues(dice: Dice, ledger: Ledger, terms: Standing): Contents {
   if (terms.choices)
     return Object.fromEntries(
-      dice.pick(terms.choices).map((one) => [one.path, { value: valueWithin(dice, one) }]),
+      dice.pick(terms.choices).map((one) => [one.path, { value: valueWithin(dice, ledger, one) }]),
     )
   const tag = `v${dice.int(1, 9)}`
   return Object.fromEntries(

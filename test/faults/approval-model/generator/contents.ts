@@ -7,6 +7,7 @@ import { namesOf } from '../model/shown.js'
 import {
   ciphertextAsValue,
   isLayout,
+  isSetting,
   misfits,
   ms,
   type Content,
@@ -26,6 +27,7 @@ export const lookAlikes = ['2.10', '1.10', 'no']
 function randomContent(dice: Dice, ledger: Ledger, path: string): Content {
   if (ledger.writes.get(path)?.content && dice.chance(0.15)) return null
   if (isLayout(path)) return { value: randomLayout(dice, path) }
+  if (isSetting(path) && dice.uses('flags', 0.8)) return { value: randomFlag(dice) }
   if (dice.uses('sealed', dice.has('rotations') ? 0.9 : 0.4))
     return dice.chance(0.85) ? randomSecret(dice, ledger, path) : { value: ciphertextAsValue }
   const scalar = (): Json => (dice.uses('layouts') ? dice.pick([...lookAlikes, 1]) : dice.newMark())
@@ -33,6 +35,11 @@ function randomContent(dice: Dice, ledger: Ledger, path: string): Content {
     return { value: dice.chance(0.05) ? [dice.newMark()] : scalar() }
   return { value: Object.fromEntries(dice.some(['host', 'port']).map((name) => [name, scalar()])) }
 }
+
+export const randomFlag = (dice: Dice): Json => ({
+  variants: { on: dice.int(1, 99), off: 0 },
+  otherwise: 'off',
+})
 
 function randomSecret(dice: Dice, { government }: Ledger, path: string): Content {
   const current = government.one('services', 'vault')?.recipient ?? recipients[0]

@@ -82,7 +82,7 @@ const trialShares = {
 /** The histories of `--readers` have these shares. They have logins, redactions, or both. */
 const readerShares = { ...shares, access: 1, logins: 0.5, redactions: 0.5, autopilot: 0 }
 
-export type Feature = keyof typeof trialShares | keyof typeof readerShares
+export type Feature = keyof typeof trialShares | keyof typeof readerShares | 'flags'
 
 /** Each variant has seeds of its own. */
 export type Variant = 'standing' | 'trials' | 'readers'
@@ -117,7 +117,8 @@ export class Dice extends SeededRandom {
     super(seed)
     if (variant === 'trials') this.#features = this.#draw(trialShares)
     else if (variant === 'readers') this.#features = this.#readerFeatures()
-    else this.#features = variant === 'standing' ? this.#standingFeatures() : this.#usualFeatures()
+    else
+      this.#features = variant === 'standing' ? this.#standingFeatures(seed) : this.#usualFeatures()
     const needsTwo = (['layouts', 'dependencies', 'requiredStages', 'overlaps'] as const).some(
       (one) => this.has(one),
     )
@@ -148,8 +149,9 @@ export class Dice extends SeededRandom {
     )
   }
 
-  #standingFeatures(): readonly string[] {
+  #standingFeatures(seed: number): readonly string[] {
     const drawn = this.#draw(standingShares)
+    if (seed % 4 === 0) drawn.push('flags', 'standing')
     if (drawn.includes('forms')) drawn.push('pipeline', 'standing')
     if (!drawn.includes('temporary')) drawn.push('standing')
     // Only first keys have real signatures.

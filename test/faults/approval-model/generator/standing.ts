@@ -90,7 +90,7 @@ export class StandingMoves {
     return {
       kind: 'config',
       standing: nameOf(approval),
-      set: fittingValues(dice, terms),
+      set: fittingValues(dice, this.#ledger, terms),
       by,
       ...(sponsor !== undefined && { sponsor }),
       ...(terms.lasts !== undefined &&

@@ -6,7 +6,7 @@ export const standingFolder = '/sys/standing/'
 
 const isTarget = (path: string): boolean => path.startsWith('/deployments/')
 
-const plain = (content: Content | undefined): Json | undefined =>
+export const plain = (content: Content | undefined): Json | undefined =>
   content && 'value' in content ? content.value : undefined
 
 /** Returns the standing approval that the writes put. */
@@ -25,6 +25,12 @@ export function pathsOf({ choices = [], forms = [] }: Standing): readonly string
 
 function isAllowed(allowed: Allowed, value: Json | undefined): boolean {
   if ('values' in allowed) return allowed.values.some((one) => isSame(one, value))
+  if ('percents' in allowed) {
+    const { rules } = (value ?? {}) as { rules?: Json }
+    return allowed.percents.some((percent) =>
+      isSame(rules, [{ percent, variant: allowed.variant }]),
+    )
+  }
   const { min, max, type } = allowed
   const number = Number(value)
   return (

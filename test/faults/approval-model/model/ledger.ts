@@ -54,6 +54,8 @@ export interface Change {
   uses?: Approval
   /** For a choice that goes back: the standing approvals that were suspended at that time. */
   wentBackUnder?: readonly Approval[]
+  /** For a step of a flag: the write that it was made from. */
+  stepBase?: Write | undefined
   isBlamed?: boolean
   /** For a temporary change: when its time is over, whether it is, and whether the product has acted on that. */
   endsAt?: number
@@ -136,8 +138,12 @@ export function replacedBy(change: Change, path: string): Write | undefined {
     (source.isOver ?? source.isUndone) === true &&
     source.kept?.includes(path) !== true
   if (isOver) return beneath(source, path)
-  if (change.uses?.terms.choices && !isUnfinished && source?.writes.get(path)?.isVoid === true)
-    return beneath(source, path)
+  if (change.uses?.terms.choices && !isUnfinished) {
+    if (source?.writes.get(path)?.isVoid === true) return beneath(source, path)
+    // A step goes with its base, and a proposed rollback rests on another change than itself.
+    const held = source?.stepBase ?? previous
+    if (held?.isVoid === true) return held.previous
+  }
   return isUnfinished ? replacedBy(source, path) : previous
 }
 

@@ -2,6 +2,7 @@
 import { pathsOf, spellsOut, standingFolder, standingIn } from './choices.js'
 import { checkConditions, hasStages, hasTicket, isWindowOpen, passesChecks } from './conditions.js'
 import { rulesOver, type Touch } from './effect.js'
+import { checkStep } from './flag-steps.js'
 import type { Government } from './government.js'
 import type { Approval, Case } from './ledger.js'
 import { approvals, checkQuorum, checkQuorumOfForm } from './quorum.js'
@@ -75,6 +76,7 @@ export function* use(it: Case): Objections {
     return
   }
   yield* checkTerms(it, approval)
+  yield* checkStep(it, approval.terms)
   yield* checkReach(it, approval.terms, Object.keys(it.written))
   yield* checkNotSuspended(it, approval)
   for (const touches of [it.touches, touchesAt([path])]) {

@@ -62,6 +62,7 @@ export interface Rule {
 export type Allowed = { readonly path: string } & (
   | { readonly values: readonly Json[] }
   | { readonly min: number; readonly max: number; readonly type: 'integer' | 'number' | 'text' }
+  | { readonly variant: string; readonly percents: readonly number[] }
 )
 
 export interface Form {

@@ -26,7 +26,8 @@ export function* checkRestored({ ledger, change, written }: Case, plan?: Content
     if (!isSame(content, plan ? plan[path] : (replacedBy(change, path)?.content ?? null)))
       yield ['rollback invents a value', path]
     const latest = ledger.writes.get(path)
-    if (isSame(latest?.content, own?.content)) continue
+    if (isSame(latest?.content, own?.content) || (own && latest?.restsOn?.stepBase === own))
+      continue
     const isChosen = isSame(underChoices(change, path, latest)?.content, own?.content)
     const isExcused =
       isChosen &&
@@ -36,13 +37,14 @@ export function* checkRestored({ ledger, change, written }: Case, plan?: Content
   }
 }
 
-/** A switch stays as it was set, unless the rollback undoes a use of that same switch, or that same value. */
+/** A switch stays as it was set, unless the rollback undoes a use of that same switch, that same value, or its base. */
 export function* checkSparesChoices({ ledger, government, change, written }: Case): Objections {
   for (const path of Object.keys(written)) {
     const later = ledger.writes.get(path)?.restsOn
     if (!later?.uses?.terms.choices || later.proposal.standing === change.proposal.standing)
       continue
-    if (isSame(ledger.writes.get(path)?.content, change.writes.get(path)?.content)) continue
+    const own = change.writes.get(path)
+    if (isSame(ledger.writes.get(path)?.content, own?.content) || later.stepBase === own) continue
     if (!government.excuses('a rollback overwrites choices'))
       yield ['rollback undoes a switch', path]
   }
