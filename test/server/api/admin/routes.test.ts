@@ -428,7 +428,7 @@ await t.test('the review of a change is one file of code, besides the first view
   const code = async (name: string) => (await server.inject(`/page/${name}`)).body
   const [review = ''] = /review-\w+\.js/.exec(await code('main.js')) ?? []
   const imported = [...(await code(review)).matchAll(/from"\.\/([a-z]+)/g)].map(([, name]) => name)
-  t.same(imported.sort(), ['main', 'rolldown'], "the other is the bundler's own helper")
+  t.same(imported, ['main'])
 })
 
 await t.test('an address that cannot be decoded is refused like any other input', async (t) => {
