@@ -108,6 +108,8 @@ export async function loneMachine(
       const { revision, ...value } = await waitingList({ node, name: '' }, query, Date.now())
       return { value, revision }
     },
+    listRelated: (query) =>
+      Promise.resolve({ value: machine.reads.related(query), revision: revision() }),
     listStanding: ({ endsUnder } = {}) =>
       Promise.resolve({
         value: {

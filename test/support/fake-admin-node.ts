@@ -365,6 +365,7 @@ export class FakeNode implements NodePort {
       keysOf: () => [],
       blockedByChecks: () => ({ failed: 1, pending: 2 }),
       rollbacks: () => [],
+      related: () => [],
       standingApprovals: () => inOneStep([]),
       serviceList: () => inOneStep({ environments: [], services: [], total: 0 }),
       serviceDetail: () => inOneStep({ names: [] }),

@@ -1,7 +1,7 @@
 /** The changes that follow another, made on the page of a real node: promotions, emergencies, undone rollbacks and redactions. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import type { Page } from 'playwright-core'
+import type { Locator, Page } from 'playwright-core'
 import t from 'tap'
 import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js'
 import { generateIdentity, openRevision, openSealedJson } from '../../src/client/api/index.js'
@@ -52,6 +52,8 @@ async function signed(changeId: string) {
 }
 
 const valueAt = async (at: string) => (await stage.client.get(at)).value.content
+const relatedLink = (shown: Page, words: string, changeId: string): Locator =>
+  shown.locator('.related', { hasText: words }).locator(`a[href$="${changeId}"]`)
 const mainText = (shown: Page) => shown.getByRole('main').innerText()
 
 await t.test('a promotion copies what is ticked, and its review fits one screen', async (t) => {
@@ -187,10 +189,55 @@ await t.test('a rollback is undone', async (t) => {
   const moved = await carry('New host', { '/prod/db/host': 'new' })
   await openChange(page, moved)
   await rollBack(page)
+  const views = ['/', '/value?path=/prod/db/host', `/incidents/${moved}`, `/changes/${moved}`]
+  const tabs: Page[] = []
+  for (const view of views) {
+    const { page: tab } = await visit(t, new URL(`#${view}`, page.url()).href)
+    await tab
+      .getByRole('main')
+      .getByText(/rolled back/i)
+      .first()
+      .waitFor()
+    tabs.push(tab)
+  }
   const undoing = await undoRollback(page)
   t.match(await signed(undoing), { title: /^Undo the rollback/, rollback: { plan: 'none' } })
+  await openChange(page, moved)
+  await relatedLink(page, 'alice proposed to bring it back', undoing).waitFor()
+  t.equal(await link(page, 'Undo the rollback …').count(), 0)
   await approveAs(undoing)
   t.match(await valueAt('/prod/db/host'), { value: 'new' })
+  for (const tab of tabs) {
+    await relatedLink(tab, 'It is in force again at /prod/db/host', undoing).waitFor()
+    await tab.close()
+  }
+  await checkEveryScreen(t, page, 'brought-back')
+  for (const command of [['show'], ['incident', 'show']]) {
+    t.match(await stage.countersign(...command, moved), {
+      result: { related: [{ relation: 'brought-back', changeId: undoing }] },
+    })
+  }
+})
+
+await t.test('a promotion is linked, and says when its source is rolled back', async (t) => {
+  await carry('Old limit', { '/staging/queue/limit': 1 })
+  const source = await carry('New limit', { '/staging/queue/limit': 2 })
+  await openChange(page, source)
+  const promotion = await promote(page)
+  await openChange(page, source)
+  await relatedLink(page, 'alice proposed a promotion', promotion).waitFor()
+  await link(page, 'Promote to prod …').click()
+  await page.getByText('Values to copy').waitFor()
+  await relatedLink(page, 'alice proposed a promotion', promotion).waitFor()
+  await checkEveryScreen(t, page, 'promotion-waits')
+  await approveAs(promotion)
+  await openChange(page, source)
+  await relatedLink(page, 'Promoted by', promotion).waitFor()
+  await openChange(page, promotion)
+  const undo = await stage.countersign('rollback', source, '--propose', '--as', 'alice', '--yes')
+  if (!undo.ok) throw new Error(undo.error.message)
+  await approveAs(undo.result['changeId'] as string)
+  await t.resolves(relatedLink(page, 'which has been rolled back', source).waitFor())
 })
 
 const isRedacted = async (changeId: string): Promise<boolean> =>

@@ -7,7 +7,7 @@ import { checkEveryScreen } from './every-screen.js'
 import type { ReviewHarness } from './review-harness.js'
 import { allow, button, go, level, onPhone, replicas, shop } from './routine-harness.js'
 import { propose } from './changes-steps.js'
-import { createKillSwitch, createSwitch, renewSwitch, stepFlag } from './flags-steps.js'
+import { createKillSwitch, createSwitch, openFlag, renewSwitch, stepFlag } from './flags-steps.js'
 
 function setFlag(harness: ReviewHarness, value: Json): void {
   harness.carry({ by: 'alice', set: { [flagPath]: value } }, ['bob', 'carol'])
@@ -62,7 +62,17 @@ await t.test(
     const { page, complaints } = await onPhone(t, harness, `/switch?path=${flagPath}`)
     await page.getByLabel('Percentages', { exact: true }).waitFor()
     await checkEveryScreen(t, page, 'switch-form')
-    approve(harness, await createKillSwitch(page, flagPath, 'security'))
+    const kill = await createKillSwitch(page, flagPath, 'security')
+    await openFlag(page, flagPath)
+    await page.getByText('None is in force yet').waitFor()
+    t.equal(
+      await page.locator(`main a[href$="${kill}"]`).count(),
+      2,
+      'at the top, and in its place',
+    )
+    t.equal(await page.getByRole('link', { name: 'Create a kill switch' }).count(), 0)
+    await checkEveryScreen(t, page, 'kill-switch-waits')
+    approve(harness, kill)
     t.match(harness.value('/sys/standing/prod-shop-checkout-kill'), {
       choices: [[{ values: [false] }]],
     })
@@ -78,7 +88,12 @@ await t.test(
       .getByText(/^0 of \d from/)
       .allTextContents()
     t.same(needed, ['0 of 2 from operators'], 'two rules that ask for the same are one line')
+    await go(page, '/standing')
+    const card = page.getByRole('region', { name: 'prod-shop-checkout', exact: true })
+    await card.locator(`.related a[href$="${renewal}"]`).waitFor()
+    t.equal(await card.getByRole('link', { name: 'Renew …' }).count(), 0, 'not a second time')
     approve(harness, renewal)
+    await card.getByRole('link', { name: 'Renew …' }).waitFor()
     await stepFlag(page, flagPath, 50)
     t.same(harness.value(flagPath), onOff(share(50), customers('acme')))
     t.same(complaints, [])

@@ -6,6 +6,7 @@ import {
   findChangeId,
   withPrefetched,
   readUnits,
+  relatedIfKnown,
   type OpenChange,
 } from '../../client/changes/index.js'
 import {
@@ -50,7 +51,10 @@ export function define(command: Command, open: OpenSession): void {
       const { changeId } = found.change
       const others = covered.filter((one) => one !== found && !whyStranded(one.change))
       const unproven = claimed.filter((one) => !covered.includes(one))
-      const units = await readUnits(client, found.change, { local })
+      const [units, related] = await Promise.all([
+        readUnits(client, found.change, { local }),
+        relatedIfKnown(client, { changeId, local }),
+      ])
       // The cause is only a remark, so the change is shown without it if need be.
       const incident =
         isRolledBack(found.change) && !output.json
@@ -63,6 +67,7 @@ export function define(command: Command, open: OpenSession): void {
           ...contentJson(found),
           ...(others.length > 0 && { alsoCovers: others.map(contentJson) }),
           moved: found.moved,
+          ...(related.length > 0 && { related }),
           ...(found.objections.length > 0 && { objections: found.objections }),
           comments: shownComments(found.change),
           checks: shownChecks(found.change),
@@ -74,7 +79,11 @@ export function define(command: Command, open: OpenSession): void {
           revision: found.revision,
         },
         () => [
-          ...wholeChangeLines({ ...found, ...units, incident: incident?.value }, sheet, person),
+          ...wholeChangeLines(
+            { ...found, ...units, related, incident: incident?.value },
+            sheet,
+            person,
+          ),
           ...others.flatMap((other) => [
             '',
             style.bold(`An approval of ${shortId(changeId)} also covers this change:`),

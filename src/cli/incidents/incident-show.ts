@@ -9,8 +9,9 @@ import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { keepsRunningText } from '../../domain/wording/documents/index.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { adoptionIfKnown, findChangeId } from '../../client/changes/index.js'
+import { adoptionIfKnown, findChangeId, relatedIfKnown } from '../../client/changes/index.js'
 import { incidentLines, incidentPage } from './incident-report.js'
+import { relatedChangeLines } from '../present/related.js'
 import { plainJson } from '../present/plain-json.js'
 
 interface Options extends WaitOptions {
@@ -60,19 +61,19 @@ export function define(command: Command, open: OpenSession): void {
         })
       }
       const evidence = shown.map(({ json }) => json ?? null)
+      const related = await relatedIfKnown(client, { changeId, ...read })
+      const sheet = { style: output.style, nowMs: environment.wallMs() }
       const result = {
         incident: plainJson(value),
         ...units,
         evidence,
+        ...(related.length > 0 && { related }),
         revision,
         file: html ?? null,
       }
       output.result(result, () =>
         html === undefined
-          ? incidentLines(incident, detections, {
-              style: output.style,
-              nowMs: environment.wallMs(),
-            })
+          ? [...incidentLines(incident, detections, sheet), ...relatedChangeLines(related, sheet)]
           : [`Wrote the report of incident ${shortId(changeId)} to ${escapeLine(html)}`],
       )
     })

@@ -28,6 +28,7 @@ import type {
   ChangeView,
   DecisionView,
   IncidentView,
+  RelatedChange,
 } from '../../domain/queries/index.js'
 import type { OpenChange, UnitsOfChange } from '../../client/changes/index.js'
 import { openReport } from '../../client/api/index.js'
@@ -51,6 +52,7 @@ import {
 } from './review.js'
 import { diffLines, namesOf } from './diff.js'
 import { pathsInFiles, type FileNotes } from './file.js'
+import { relatedChangeLines } from './related.js'
 import { sourceLines } from './release.js'
 import { riskLines, shownFindings } from './risk.js'
 import {
@@ -195,7 +197,11 @@ function rollbackWriteLines({ rollbackWrites, reviewed }: OpenChange, style: Sty
   ]
 }
 
-type ShownChange = OpenChange & UnitsOfChange & { readonly incident?: IncidentView | undefined }
+type ShownChange = OpenChange &
+  UnitsOfChange & {
+    readonly incident?: IncidentView | undefined
+    readonly related?: readonly RelatedChange[]
+  }
 
 export function wholeChangeLines(
   found: ShownChange,
@@ -216,6 +222,7 @@ export function wholeChangeLines(
           ...rollbackLines(change.wayBack, { ...options, isStaged }),
         ]
   const sections = [
+    relatedChangeLines(found.related ?? [], options),
     sourceFailureLines(found, options),
     trialLines(change, options),
     revokedKeyLines(change, style),

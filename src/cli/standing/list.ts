@@ -1,4 +1,6 @@
 /** `countersign allow` without options. */
+import { relatedIfKnown } from '../../client/changes/index.js'
+import { standingPathOf } from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
@@ -7,6 +9,7 @@ import { firstFew } from '../../base/wording.js'
 import { standingStateText } from '../../domain/wording/review/index.js'
 import { standingText, stepsTexts } from '../../domain/wording/documents/index.js'
 import type { StandingView } from '../../domain/queries/index.js'
+import { relatedChangeLines } from '../present/related.js'
 import { fact } from '../present/review.js'
 import { freezeLines } from '../present/standing-state.js'
 import type { Session } from '../session.js'
@@ -14,9 +17,13 @@ import { escapeLine } from '../terminal-text.js'
 
 export async function listApprovals(session: Session, name: string | undefined): Promise<void> {
   const { output } = session
-  const { value, revision } = await (await session.client()).listStanding()
+  const client = await session.client()
+  const { value, revision } = await client.listStanding()
   const approvals = value.approvals.filter((one) => name === undefined || one.name === name)
   if (name !== undefined && approvals.length === 0) throw unknownApproval(name, value.approvals)
+  const related =
+    name === undefined ? [] : await relatedIfKnown(client, { path: standingPathOf(name) })
+  const sheet = { style: output.style, nowMs: session.environment.wallMs() }
   output.result({ approvals, revision }, () =>
     approvals.length === 0
       ? ['There are no standing approvals. To add one, see `countersign allow --help`.']
@@ -26,6 +33,7 @@ export async function listApprovals(session: Session, name: string | undefined):
           ...stepsTexts(one.document).map((text) => `  ${text}`),
           ...freezeLines(one),
           ...(name === undefined ? [] : detailLines(one)),
+          ...relatedChangeLines(related, sheet),
         ]),
   )
 }

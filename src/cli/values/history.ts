@@ -12,8 +12,14 @@ import { pendingRolloutText } from '../present/rollout.js'
 import { timeText } from '../../base/time-text.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
-import { Reasons, timeOfWrite, type HistoryRequest } from '../../client/changes/index.js'
+import {
+  Reasons,
+  relatedIfKnown,
+  timeOfWrite,
+  type HistoryRequest,
+} from '../../client/changes/index.js'
 import { reasonLines } from '../present/reason.js'
+import { relatedChangeLines } from '../present/related.js'
 import { parseSince } from '../../domain/formats/index.js'
 import type { Session } from '../session.js'
 import { showPrefixHistory } from './prefix-history.js'
@@ -39,7 +45,10 @@ export function define(command: Command, open: OpenSession): void {
         local,
       })
       const show = prefix.endsWith('/') ? showPrefixHistory : showPathHistory
+      const related = relatedIfKnown(await session.client(), { path: prefix, local })
       await show(session, { prefix, from, limit, local }, reasons)
+      const sheet = { style: session.output.style, nowMs: session.environment.wallMs() }
+      session.output.note(relatedChangeLines(await related, sheet))
     })
 }
 

@@ -286,6 +286,13 @@ export function openClient(options: ConnectOptions): OpenedClient {
       return { value, revision }
     },
 
+    async listRelated(query) {
+      const to = 'path' in query ? { path: query.path } : { changeId: query.changeId }
+      const request = { path: '', changeId: '', ...to, local: query.local ?? false }
+      const { related, revision } = await read(changesMethods.listRelated, request, query)
+      return { value: related, revision }
+    },
+
     async listStanding({ endsUnder, ...readOptions } = {}) {
       const request = { local: readOptions.local ?? false, ...(endsUnder && { endsUnder }) }
       const { revision, ends, ...value } = await read(

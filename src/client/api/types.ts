@@ -34,6 +34,8 @@ import type {
   ServiceList,
   ServiceQuery,
   PendingEnd,
+  RelatedChange,
+  RelatedTo,
   StandingList,
   WaitingFor,
   StatusView,
@@ -358,6 +360,8 @@ export interface CountersignClient {
   listWaiting(
     query: ReadOptions & { readonly person: string; readonly limit?: number },
   ): Promise<Read<WaitingFor>>
+  /** What has become of a change or a value, and what waits for it. */
+  listRelated(query: RelatedTo & ReadOptions): Promise<Read<readonly RelatedChange[]>>
   /** The standing approvals with their state, and the temporary changes. */
   listStanding(
     options?: ReadOptions & {

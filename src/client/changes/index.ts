@@ -65,6 +65,7 @@ export {
   remainsText,
   requestOfRedaction,
 } from './redaction.js'
+export { relatedIfKnown } from './related-if-known.js'
 export { requestOfUndoing, stagesAgainText } from './undo-rollback.js'
 export { askPreview, previewMessage, refuseUnchanged, refuseUntimely, tierIn } from './preview.js'
 export {

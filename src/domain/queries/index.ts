@@ -37,6 +37,7 @@ export type {
   TimelinePage,
   TimelinePageQuery,
 } from './incidents/timeline.js'
+export type { RelatedChange, RelatedTo, Relation } from './related/related-change.js'
 export type { MachineReads } from './reads.js'
 export { Touches } from './values/touches.js'
 export { batchesOf, isFor, type Audience, type WrittenBatch } from './values/watch.js'

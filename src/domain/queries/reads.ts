@@ -61,6 +61,8 @@ import { incidentOf, listIncidents } from './incidents/incident.js'
 import { withTiming } from './timing/timing-view.js'
 import { previewOf, proposalIn, type Attempt } from './changes/preview.js'
 import { latestRollbacks, type RollbackQuery, type RolledBack } from './incidents/rollbacks.js'
+import { relatedChanges } from './related/related.js'
+import type { RelatedChange, RelatedTo } from './related/related-change.js'
 import { searchChanges, type ChangeSearch, type FoundChanges } from './changes/search.js'
 import { waitingChanges, type WaitingPage, type WaitingQuery } from './changes/waiting.js'
 import { listOpen, reportedOn, type OpenListed, type Reported } from './risk/reported.js'
@@ -158,6 +160,8 @@ export interface MachineReads {
     nowMs?: number,
   ): ChangeView | undefined
   outline(changeId: Hex16): ChangeOutline | undefined
+  /** Returns what has become of a change or a value, and what waits for it. */
+  related(query: RelatedTo & Restricted): readonly RelatedChange[]
   /** Returns the paths of all revisions, because all are kept as signed. Empty for an unknown change. */
   pathsOf(changeId: Hex16): readonly Path[]
   /** Returns what this person may read now. Null is an anonymous reader. */
@@ -273,6 +277,7 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
       return withTiming(view, current(), change, nowMs)
     },
     outline: (changeId) => findOutline(current(), changeId),
+    related: (query) => relatedChanges(current(), query),
     pathsOf: (changeId) => {
       const change = current().state.changes.get(changeId)
       return change === undefined ? [] : pathsOfAll(current(), change)

@@ -9,7 +9,6 @@ import {
   isExplainedByUnits,
   keptText,
   plainWords,
-  replacementOf,
   rolloutPhrase,
   selectionText,
   stageText,
@@ -39,7 +38,6 @@ export function Outcome({ shown }: { readonly shown: OpenedChange }) {
   const { activation, closed, rollout, state, end, standingApproval } = change
   const isOver = end?.state === 'ended' || end?.state === 'extended'
   if (activation === undefined && closed === undefined) return null
-  const replacement = replacementOf(change)
   const writers = overtakenBy(shown)
   const running = state === 'ROLLED_BACK' ? keepsRunningText(change.paths) : undefined
   return (
@@ -68,11 +66,6 @@ export function Outcome({ shown }: { readonly shown: OpenedChange }) {
       {end?.kept !== undefined && <Notice tone="warn">{keptText(end.kept)}</Notice>}
       {standingApproval !== undefined && <Switch approval={standingApproval} />}
       {running !== undefined && <p>{running}</p>}
-      {replacement !== undefined && (
-        <p>
-          Replaced by <ChangeLinks ids={[replacement]} />.
-        </p>
-      )}
       {writers.length > 0 && (
         <p>
           Last written by <ChangeLinks ids={writers} />.

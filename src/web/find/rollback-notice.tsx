@@ -5,6 +5,7 @@ import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
 import { Time, useNow } from '../parts/time.js'
 import { TitleLink } from '../parts/user-text.js'
+import { RelatedParagraphs } from '../related/related.js'
 import { linkTo, routeWith } from '../routes.js'
 import { useLive } from '../store.js'
 
@@ -24,7 +25,8 @@ export function RollbackNotice({
 }) {
   const news = useLive(({ nodeState }) => {
     const undone = nodeState?.incidents.filter(({ state }) => state === 'rolled-back')
-    return [nodeState?.status.changes.byState['ROLLED_BACK'], undone?.[0]?.changeId].join()
+    const counts = nodeState?.status.changes.byState
+    return [counts?.['ROLLED_BACK'], counts?.['ACTIVE'], undone?.[0]?.changeId].join()
   })
   const reader = useSigner()?.keyId
   const beat = useNow((nowMs) => Math.floor(nowMs / askAgainMs))
@@ -51,7 +53,7 @@ export function RollbackNotice({
 }
 
 function Line({ rollback, isNamed }: { readonly rollback: Rollback; readonly isNamed: boolean }) {
-  const { changeId, title, at } = rollback
+  const { changeId, title, at, broughtBack = [] } = rollback
   return (
     <li>
       <span>
@@ -66,6 +68,7 @@ function Line({ rollback, isNamed }: { readonly rollback: Rollback; readonly isN
         )}
       </span>{' '}
       <a href={linkTo(['incidents', changeId])}>Open the incident</a>
+      {isNamed && <RelatedParagraphs of={broughtBack} />}
     </li>
   )
 }

@@ -9,6 +9,9 @@ import { Empty } from '../parts/answered.js'
 import { Badge, Id } from '../parts/badge.js'
 import { Notice, Panel } from '../parts/layout.js'
 import { Age, useNow } from '../parts/time.js'
+import { standingPathOf } from '../../core/approval/index.js'
+import { RelatedParagraphs } from '../related/related.js'
+import { useRelated, waitingAs } from '../related/use-related.js'
 import { linkTo } from '../routes.js'
 import { useStandingList } from '../standing/standing-list.js'
 
@@ -80,15 +83,18 @@ function Renewals({ person }: { readonly person: string }) {
     const { name, people, approvers, maySuspend } = view
     const warning = standingWarning(view, Date.now())
     const isOwn = [people, approvers, maySuspend].some((ids) => ids.includes(person))
-    return (
-      isOwn &&
-      warning !== undefined && (
-        <Notice key={name} tone="warn">
-          {warning} <a href={linkTo(['switch'], { renew: name })}>Renew it</a>
-        </Notice>
-      )
-    )
+    return isOwn && warning !== undefined && <Renewal key={name} name={name} warning={warning} />
   })
+}
+
+function Renewal({ name, warning }: { readonly name: string; readonly warning: string }) {
+  const waiting = waitingAs('edit', useRelated({ path: standingPathOf(name) }))
+  return (
+    <Notice tone="warn">
+      {warning} {waiting.length === 0 && <a href={linkTo(['switch'], { renew: name })}>Renew it</a>}
+      <RelatedParagraphs of={waiting} />
+    </Notice>
+  )
 }
 
 export function WaitingForOthers({ list, isAll }: ListProps) {

@@ -7,7 +7,7 @@ import {
   type StoredFlag,
   type Targeted,
 } from '../../domain/flags/index.js'
-import type { StandingView } from '../../domain/queries/index.js'
+import type { RelatedChange, StandingView } from '../../domain/queries/index.js'
 import { choosersText } from '../../domain/wording/documents/index.js'
 import { escapeLine, isStandingValid } from '../../domain/wording/review/index.js'
 import { Panel } from '../parts/layout.js'
@@ -15,6 +15,7 @@ import { linkTo } from '../routes.js'
 import { ApprovalRows } from '../standing/approval-rows.js'
 import { allowedFor } from './flag-now.js'
 import type { Wishing } from './use-wish.js'
+import { Waiting } from './waiting.js'
 
 interface SwitchesProps {
   readonly path: string
@@ -23,6 +24,8 @@ interface SwitchesProps {
   readonly approvals: readonly StandingView[]
   /** Those that this person can use. */
   readonly usable: readonly StandingView[]
+  /** The open changes of its switches. */
+  readonly waiting: readonly RelatedChange[]
   readonly canSign: boolean
   readonly wishing: Wishing
 }
@@ -48,7 +51,8 @@ export function FlagSwitches(props: SwitchesProps) {
   )
 }
 
-function KillSwitch({ path, stored, now, approvals, usable, canSign, wishing }: SwitchesProps) {
+function KillSwitch(props: SwitchesProps) {
+  const { path, stored, now, approvals, usable, waiting, canSign, wishing } = props
   const variant = killVariantOf(stored.flag)
   const killed = meaningOfWord(stored, variant, variant)
   const kills = approvals.filter((approval) =>
@@ -58,6 +62,14 @@ function KillSwitch({ path, stored, now, approvals, usable, canSign, wishing }: 
   )
   const own = kills.find((approval) => usable.includes(approval))
   const found = own ?? kills.find(isStandingValid) ?? kills[0]
+  if (waiting.length > 0 && (found === undefined || !isStandingValid(found))) {
+    return (
+      <>
+        <p>None is in force yet, so turning it off has to wait for approvals.</p>
+        <Waiting changes={waiting} />
+      </>
+    )
+  }
   if (found === undefined) {
     return (
       <>

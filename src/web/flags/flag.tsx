@@ -4,12 +4,15 @@ import type { Json } from '../../core/signing/index.js'
 import { flagKeyOf, hasVariants, readRuled } from '../../domain/flags/index.js'
 import { flagEffectsOf, flagWordsOf } from '../../domain/wording/documents/index.js'
 import { escapeLine, valueIn } from '../../domain/wording/review/index.js'
+import { RollbackNotice } from '../find/rollback-notice.js'
 import { CannotSign, useObstacles } from '../keys/can-sign.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered } from '../parts/answered.js'
 import { Notice, PageHeader, Panel } from '../parts/layout.js'
 import { TwoSteps } from '../parts/two-steps.js'
 import { UserText } from '../parts/user-text.js'
+import { RelatedNotices } from '../related/related.js'
+import { useRelated, waitingAs } from '../related/use-related.js'
 import { linkTo, type Query } from '../routes.js'
 import { useRefreshed, useSettled, useValuesVersion } from '../settled.js'
 import { mayChoose, useStandingList } from '../standing/standing-list.js'
@@ -23,7 +26,6 @@ import { SwitchAdvice } from './switch-advice.js'
 import { Targeting } from './targeting.js'
 import { TryUser, type TriedDraft } from './try-user.js'
 import { useWish } from './use-wish.js'
-import { Waiting } from './waiting.js'
 import { planWish, wishText } from './wishes.js'
 
 export function Flag({ query }: { readonly query: Query }) {
@@ -102,11 +104,12 @@ function Details({ path }: { readonly path: string }) {
   return <Answered answer={read}>{(found) => <Panels path={path} {...found} />}</Answered>
 }
 
-function Panels({ path, value, stored, waiting }: ReadFlag & { readonly path: string }) {
+function Panels({ path, value, stored }: ReadFlag & { readonly path: string }) {
   const person = useSigner()?.person
   const obstacle = useObstacles()('propose')
   const wishing = useWish(path)
   const standing = useStandingList()
+  const related = useRelated({ path })
   const [edited, setEdited] = useState<ComposedWrite>()
   const approvals = standing.kind === 'ready' ? standing.value.approvals : undefined
   const usable = (approvals ?? []).filter((approval) => mayChoose(approval, person))
@@ -129,6 +132,8 @@ function Panels({ path, value, stored, waiting }: ReadFlag & { readonly path: st
       <div class="flag-panels">
         <div class="stack">
           <CannotSign obstacle={obstacle} to="change this flag" />
+          <RollbackNotice path={path} />
+          <RelatedNotices of={related ?? []} />
           <Panel
             title="Now"
             class="flag-cell"
@@ -138,7 +143,6 @@ function Panels({ path, value, stored, waiting }: ReadFlag & { readonly path: st
               {...{ path, value, flag, canSign, wishing }}
               steps={approvedSteps(path, usable)}
             />
-            <Waiting changes={waiting} />
             {wishing.outcome}
           </Panel>
           {stored === undefined ? (
@@ -157,8 +161,12 @@ function Panels({ path, value, stored, waiting }: ReadFlag & { readonly path: st
           )}
         </div>
         <div class="stack">
-          {approvals !== undefined && stored !== undefined && (
-            <FlagSwitches {...{ path, stored, approvals, usable, canSign, wishing }} now={flag} />
+          {approvals !== undefined && related !== undefined && stored !== undefined && (
+            <FlagSwitches
+              {...{ path, stored, approvals, usable, canSign, wishing }}
+              now={flag}
+              waiting={waitingAs('switch', related)}
+            />
           )}
           <TryUser {...{ path, value, draft }} />
         </div>

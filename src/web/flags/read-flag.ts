@@ -1,11 +1,10 @@
-/** Reads one flag, however it is stored, with the changes that wait for it. */
-import { isPath, openStates } from '../../core/approval/index.js'
+/** Reads one flag, however it is stored. */
+import { isPath } from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
 import { readCurrent, readStoredFlag } from '../../client/api/in-browser.js'
 import type { Json } from '../../core/signing/index.js'
 import { isUnderFlags, joinFolder, type StoredFlag } from '../../domain/flags/index.js'
 import { valueIn } from '../../domain/wording/review/index.js'
-import type { FlagCell } from '../../server/api/admin/index.js'
 import { nodeClient } from '../node-client.js'
 
 export interface ReadFlag {
@@ -13,17 +12,15 @@ export interface ReadFlag {
   readonly value: Json
   /** After a kill switch, this has the earlier rules. */
   readonly stored: (StoredFlag & { readonly modRevision: number }) | undefined
-  readonly waiting: FlagCell['waiting']
 }
 
 const folderValuesMax = 1000
 
 export async function readFlag(path: string): Promise<ReadFlag> {
   if (!isPath(path) || !isUnderFlags(path)) throw badInput('This is not the path of a flag.')
-  const [{ entries }, stored, { value: waiting }] = await Promise.all([
+  const [{ entries }, stored] = await Promise.all([
     readCurrent(nodeClient, [path]),
     readStoredFlag(nodeClient, path),
-    nodeClient.listChanges({ states: openStates, prefix: path, limit: 10 }),
   ])
   const own = entries.get(path)
   const found = own ? [own] : (await nodeClient.list(`${path}/`, { limit: folderValuesMax })).value
@@ -32,5 +29,5 @@ export async function readFlag(path: string): Promise<ReadFlag> {
   if (found.some(({ content }) => content.kind === 'sealed'))
     throw badInput('This flag holds a secret, so the page cannot read it.')
   const values = new Map(found.map((entry) => [entry.path, valueIn(entry.content)]))
-  return { value: own ? (values.get(path) ?? null) : joinFolder(path, values), stored, waiting }
+  return { value: own ? (values.get(path) ?? null) : joinFolder(path, values), stored }
 }

@@ -6,6 +6,7 @@ import { findChangeId } from '../../client/changes/index.js'
 import { Answered } from '../parts/answered.js'
 import { PageHeader } from '../parts/layout.js'
 import { TitleLink } from '../parts/user-text.js'
+import { Related } from '../related/related.js'
 import { useSettled, valueIn } from '../settled.js'
 import { useLive } from '../store.js'
 
@@ -32,7 +33,16 @@ export function AboutChange<Prepared>({
   return (
     <>
       <PageHeader title={title}>{found && <TitleLink of={found.earlier.opened.body} />}</PageHeader>
-      <Answered answer={answer}>{() => found && children(found.prepared, found.earlier)}</Answered>
+      <Answered answer={answer}>
+        {() =>
+          found && (
+            <div class="stack">
+              <Related to={{ changeId: found.earlier.change.changeId }} />
+              {children(found.prepared, found.earlier)}
+            </div>
+          )
+        }
+      </Answered>
     </>
   )
 }

@@ -13,8 +13,9 @@ import type { ChangeView } from '../../domain/queries/index.js'
 import { escapeLine, shownState } from '../../domain/wording/review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { nodeClient } from '../node-client.js'
+import { useRelated, waitingAs } from '../related/use-related.js'
 import { linkTo } from '../routes.js'
-import { useSettled } from '../settled.js'
+import { useRefreshed, useSettled, useValuesVersion } from '../settled.js'
 
 export const prefixName = (prefix: string): string => escapeLine(prefix.replace(/^\/|\/$/g, ''))
 
@@ -28,18 +29,29 @@ export function Promote({ change }: { readonly change: ChangeView }) {
     [changeId, isPromotable].join(),
   )
   const [only, other] = targets.kind === 'ready' ? targets.value : []
-  if (only === undefined) return null
+  const to = only !== undefined && other === undefined ? ` to ${prefixName(only)}` : ''
+  return only === undefined ? null : <PromoteButton changeId={changeId} to={to} />
+}
+
+/** A promotion may have left values out, so the button stays, but is no longer the next step. */
+function PromoteButton({ changeId, to }: { readonly changeId: string; readonly to: string }) {
+  const isNext = useRelated({ changeId })?.every(({ relation }) => relation !== 'promotion')
   return (
-    <a class="button first" href={linkTo(['promote'], { from: changeId })}>
-      Promote{other === undefined && ` to ${prefixName(only)}`} …
+    <a class={isNext ? 'button first' : 'button'} href={linkTo(['promote'], { from: changeId })}>
+      Promote{to} …
     </a>
   )
 }
 
 /** Offered as long as the values are still those that the rollback has left. */
 export function UndoLink({ change }: { readonly change: ChangeView }) {
-  const request = useSettled(() => requestOfUndoneRollback(nodeClient, change), change.changeId)
+  const related = useRelated({ changeId: change.changeId })
+  const request = useRefreshed(
+    () => requestOfUndoneRollback(nodeClient, change),
+    useValuesVersion(),
+  )
   if (request.kind !== 'ready' || request.value.ops.length === 0) return null
+  if (waitingAs('brought-back', related).length > 0) return null
   return (
     <a class="button" href={linkTo(['rollback'], { change: change.changeId, undo: 1 })}>
       Undo the rollback …

@@ -16,6 +16,8 @@ import { Answered, Empty, FailureNote } from '../parts/answered.js'
 import { ChangeLink } from '../parts/change-link.js'
 import { Notice, PageHeader, submitTo } from '../parts/layout.js'
 import { capitalised } from '../parts/phrases.js'
+import { RelatedNotices } from '../related/related.js'
+import { useRelated, waitingAs } from '../related/use-related.js'
 import type { Query } from '../routes.js'
 import { useAttempt, useSettled } from '../settled.js'
 import { useLive } from '../store.js'
@@ -24,6 +26,7 @@ import { prefixName } from './links.js'
 import { choose, readOffer, type Chosen, type Offer, type PromotionRow } from './plan-promotion.js'
 
 const namedMax = 10
+const sourcesAskedMax = 5
 
 export function Promotion({ query }: { readonly query: Query }) {
   const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id)
@@ -53,9 +56,18 @@ function From({ from, clusterId }: Source) {
           )}
         </span>
       </PageHeader>
-      <Answered answer={answer}>{(offer) => <Steps {...{ from, clusterId, offer }} />}</Answered>
+      <div class="stack">
+        {[...new Set(rows.map(({ candidate }) => candidate.writer?.changeId))]
+          .slice(0, sourcesAskedMax)
+          .map((id) => id && <WaitingPromotions key={id} changeId={id} />)}
+        <Answered answer={answer}>{(offer) => <Steps {...{ from, clusterId, offer }} />}</Answered>
+      </div>
     </>
   )
+}
+
+function WaitingPromotions({ changeId }: { readonly changeId: string }) {
+  return <RelatedNotices of={waitingAs('promotion', useRelated({ changeId }))} />
 }
 
 function Steps({ from, clusterId, offer }: Source & { readonly offer: Offer }) {

@@ -28,8 +28,16 @@ export function AdvicePhrases({ of }: { readonly of: readonly Phrase[] }) {
   ))
 }
 
-export function Words({ of }: { readonly of: Phrase }) {
-  return <>{renderPhrase(of, renderMark)}</>
+/** `change` stands in for the mark of a change. */
+export function Words({
+  of,
+  change,
+}: {
+  readonly of: Phrase
+  readonly change?: ComponentChildren
+}) {
+  const render = (mark: Mark) => (mark.as === 'change' ? change : undefined) ?? renderMark(mark)
+  return <>{renderPhrase(of, render)}</>
 }
 
 function renderMark(mark: Mark): ComponentChildren {

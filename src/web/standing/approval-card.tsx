@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks'
 import {
   deploymentsPrefix,
   pathsOfStanding,
+  standingPathOf,
   type AllowedValues,
 } from '../../core/approval/index.js'
 import { readCurrent } from '../../client/api/in-browser.js'
@@ -15,6 +16,8 @@ import { Advice } from '../parts/advice.js'
 import { Answered, FailureNote } from '../parts/answered.js'
 import { Notice } from '../parts/layout.js'
 import { shortTimeText } from '../parts/units.js'
+import { RelatedNotices } from '../related/related.js'
+import { useRelated, waitingAs } from '../related/use-related.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
 import { nodeClient } from '../node-client.js'
@@ -54,6 +57,8 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
     return { current: entries, warnings: value.warnings ?? [], arrival: arrivalTexts(value) }
   }, [version, clicks, signer?.keyId].join())
   const warning = standingWarning(approval, Date.now())
+  const related = useRelated({ path: standingPathOf(name) })
+  const isWaiting = waitingAs('edit', related).length > 0
   const canSuspend =
     signer !== null &&
     maySuspend.includes(signer.person) &&
@@ -77,6 +82,7 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
         </Notice>
       )}
       {warning !== undefined && <Notice tone="warn">{warning}</Notice>}
+      <RelatedNotices of={related ?? []} />
       <Answered answer={read}>
         {({ current, warnings, arrival }) => (
           <>
@@ -105,7 +111,7 @@ export function ApprovalCard({ approval, search }: CardProps & { readonly search
       <div class="standing-foot">
         <a href={linkTo(['changes', changeId])}>Approved by {escapeLine(approvers.join(', '))}</a>
         <div class="buttons">
-          {state !== 'ended' && (
+          {state !== 'ended' && !isWaiting && (
             <a
               class={warning === undefined ? 'button' : 'button first'}
               href={linkTo(['switch'], { renew: name })}

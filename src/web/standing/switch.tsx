@@ -15,6 +15,7 @@ import { Answered, FailureNote } from '../parts/answered.js'
 import { Field, Notice, PageHeader, submitTo } from '../parts/layout.js'
 import { TwoSteps } from '../parts/two-steps.js'
 import { shortTimeText } from '../parts/units.js'
+import { Related } from '../related/related.js'
 import { linkTo, type Query } from '../routes.js'
 import { useAttempt, useSettled } from '../settled.js'
 import { ComposedProposal } from '../values/composed-proposal.js'
@@ -25,6 +26,7 @@ import { draftOf, optionsOf, readSubject, type Subject, type SwitchDraft } from 
 export function Switch({ query }: { readonly query: Query }) {
   const { path, renew, remove } = query
   if (remove !== undefined) return <Removal name={remove} />
+  const subject = renew === undefined ? path : standingPathOf(renew)
   return (
     <>
       <PageHeader
@@ -33,7 +35,14 @@ export function Switch({ query }: { readonly query: Query }) {
       >
         {path !== undefined && <code>{escapeLine(path)}</code>}
       </PageHeader>
-      {(path ?? renew) === undefined ? <PathForm /> : <Started query={query} />}
+      {subject === undefined ? (
+        <PathForm />
+      ) : (
+        <div class="stack">
+          <Related to={{ path: subject }} />
+          <Started query={query} />
+        </div>
+      )}
     </>
   )
 }

@@ -27,6 +27,7 @@ import { Field, Notice, PageHeader, Panel, submitTo } from '../parts/layout.js'
 import { momentText } from '../parts/moments.js'
 import { Age } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
+import { Related } from '../related/related.js'
 import { linkTo, type Query } from '../routes.js'
 import { useLive } from '../store.js'
 import { nodeClient } from '../node-client.js'
@@ -97,6 +98,7 @@ function Ways({
           This change is rolled back. <a href={linkTo(['timeline'])}>See the timeline</a>
         </Notice>
         <RollbackNotice changeId={changeId} />
+        <Related to={{ changeId }} />
       </div>
     )
   }

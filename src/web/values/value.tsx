@@ -6,7 +6,7 @@ import {
   sealedReaders,
   valueLines,
 } from '../../domain/wording/review/index.js'
-import type { ChangesView, HistoryAnswer } from '../../server/api/admin/index.js'
+import type { HistoryAnswer } from '../../server/api/admin/index.js'
 import type { HistoryView } from '../../domain/queries/index.js'
 import { Pages } from '../find/pages.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
@@ -18,6 +18,7 @@ import { Age } from '../parts/time.js'
 import { Units } from '../parts/units.js'
 import { TitleLink } from '../parts/user-text.js'
 import { ValueDiff } from '../parts/value-diff.js'
+import { Related } from '../related/related.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
 import { ServicesOfPath } from '../services/links.js'
 import { InForce } from '../standing/in-force.js'
@@ -76,7 +77,7 @@ export function Value({ query: { path = '', before } }: { readonly query: Query 
           <div class="stack">
             <RollbackNotice path={path} />
             <FreezeNotice path={path} />
-            <Proposed path={path} version={version} />
+            <Related to={{ path }} />
             <Panel title="Current value">
               <Current path={path} latest={latest} />
             </Panel>
@@ -138,28 +139,6 @@ function Current({
         </Notice>
       )}
     </div>
-  )
-}
-
-/** Lists the open changes to this path, so that the user does not propose a duplicate. */
-function Proposed({ path, version }: { readonly path: string; readonly version: string }) {
-  const open = useAnswer<ChangesView>(
-    routeWith('/changes', { prefix: path, state: 'open,approved' }),
-    version,
-  )
-  const changes = (open.kind === 'ready' ? open.value.changes : []).filter(
-    ({ paths, pathCount }) => paths.includes(path) || pathCount > paths.length,
-  )
-  if (changes.length === 0) return null
-  return (
-    <Notice>
-      {changes.map(({ changeId, title, author, openedAtMs }) => (
-        <p key={changeId}>
-          {escapeLine(author)} proposed <TitleLink of={{ changeId, title }} />{' '}
-          <Age ms={openedAtMs} />. It is not active yet.
-        </p>
-      ))}
-    </Notice>
   )
 }
 

@@ -44,6 +44,7 @@ import { Advice } from '../parts/advice.js'
 import { Answered, FailureNote } from '../parts/answered.js'
 import { Notice, Panel } from '../parts/layout.js'
 import { momentText } from '../parts/moments.js'
+import { Related } from '../related/related.js'
 import { Sources } from '../changes/sources.js'
 import { Units } from '../parts/units.js'
 import { updatedIndexOf, useLive } from '../store.js'
@@ -167,6 +168,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
         </aside>
         <div class="content stack">
           {isRolledBack(change) && <RollbackNotice changeId={body.changeId} />}
+          <Related to={{ changeId: body.changeId }} />
           {!isReview && units}
           {login !== undefined && (
             <Notice tone={login.keyId === undefined ? 'bad' : 'good'}>{login.text}</Notice>

@@ -20,6 +20,7 @@ import { Facts, Table } from '../parts/table.js'
 import { duration, Time, useBeat } from '../parts/time.js'
 import { Stragglers, Units } from '../parts/units.js'
 import { UserText } from '../parts/user-text.js'
+import { Related } from '../related/related.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
 import { Signals } from './incident-signals.js'
@@ -111,6 +112,7 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
         </span>
       </PageHeader>
       <div class="stack">
+        <Related to={{ changeId }} />
         <Obstacle incident={incident} />
         {harm !== undefined && <p class="failure">Note that {harm}.</p>}
         <Figures incident={incident} began={began} />
@@ -289,7 +291,7 @@ const requests = { rollback: 'a rollback', freeze: 'a freeze' } as const
 
 const states: Readonly<Record<IncidentSummary['state'], readonly [Tone, string, string]>> = {
   open: ['bad', 'open', 'The change was blamed and is still active. It can be rolled back.'],
-  'rolled-back': ['good', 'rolled back', 'The previous values were restored.'],
+  'rolled-back': ['good', 'rolled back', 'The change was rolled back.'],
   frozen: ['warn', 'frozen', 'The change could not be rolled back, so its paths are frozen.'],
   watched: [
     'plain',

@@ -4,6 +4,7 @@ import type {
   ChangeListed,
   ChangeSummary,
   ChangeView,
+  RelatedChange,
   CommentView,
   DecisionView,
   Explanation,
@@ -323,6 +324,17 @@ export const changeSummary = message(() => v1.ChangeSummary, {
   standing: optional(text),
   end: optional(end),
 }) satisfies Converts<ChangeListed>
+
+export const relatedChange = message(() => v1.RelatedChange, {
+  relation: text,
+  changeId: text,
+  title: text,
+  state: word(...changeStates),
+  author: text,
+  openedAt: uint64,
+  paths: texts,
+  hasMorePaths: flag,
+}) satisfies Converts<RelatedChange>
 
 /** The summary without review, rollout, checks and trials, which the full change carries in more detail. */
 const ownSummary = custom<

@@ -11,7 +11,14 @@ import type {
 } from '../../domain/queries/index.js'
 import type { MachineEvent } from '../../core/state-machine/index.js'
 import { countersign, malformed } from '../protobuf.js'
-import { change, changeSummary, explanation, rollback, timing } from './change-view.js'
+import {
+  change,
+  changeSummary,
+  explanation,
+  relatedChange,
+  rollback,
+  timing,
+} from './change-view.js'
 import { entry } from './config.js'
 import {
   answer,
@@ -259,6 +266,11 @@ export const changesMethods = {
       rollouts: optional(list(waitingRollout)),
       revision: uint64,
     }),
+  ),
+  listRelated: unary(
+    'Changes/ListRelated',
+    request(() => v1.ListRelatedRequest, { changeId: text, path: text, local: flag }),
+    answer(() => v1.ListRelatedResponse, { related: list(relatedChange), revision: uint64 }),
   ),
   listStanding: unary(
     'Changes/ListStanding',

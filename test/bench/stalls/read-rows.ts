@@ -107,6 +107,7 @@ export const rpcRows: readonly Row[] = [
   rpc('Changes.ListWaiting', 'for one person', ({ client }) =>
     client.listWaiting({ person: 'bob', limit: 1000 }),
   ),
+  rpc('Changes.ListRelated', 'of all paths', ({ client }) => client.listRelated({ path: '/' })),
   rpc('Changes.ListStanding', 'all', ({ client }) => client.listStanding()),
   rpc('Changes.List', 'filters that match few', async ({ client }) => {
     await client.listChanges({ prefix: oldPath })
@@ -274,6 +275,7 @@ export const routeRows: readonly Row[] = [
   route('/waiting', 'for one person', '/waiting?person=bob&limit=200'),
   route('/standing', 'all', '/standing'),
   route('/rollbacks', 'all, and of a path', '/rollbacks', `/rollbacks?path=${oldPath}`),
+  route('/related', 'all, and of a path', '/related', `/related?path=${oldPath}`),
   route('/timeline', 'the last hour, and all time', '/timeline', '/timeline?from=0'),
   route('/freezes'),
   route('/deployments'),

@@ -7,6 +7,8 @@ import {
 } from '../../../core/approval/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
+import { broughtBack } from '../related/related.js'
+import type { RelatedChange } from '../related/related-change.js'
 import type { Restricted } from '../views.js'
 import { hasEnded } from '../../../core/state-machine/state/change-index.js'
 
@@ -20,6 +22,8 @@ export interface RolledBack {
   readonly by: readonly Id[]
   /** Set if a restore rolled back the unfinished rollout. `by` is then empty too. */
   readonly byRestore?: true
+  /** The changes that have put its values in force again. Absent if there are none. */
+  readonly broughtBack?: readonly RelatedChange[]
 }
 
 export interface RollbackQuery extends Restricted {
@@ -47,7 +51,16 @@ export function latestRollbacks(context: ReadContext, query: RollbackQuery): rea
     const trigger = detectionIndex.of(changeId, 1)[0]?.trigger ?? null
     const by = back.counted.map((one) => one.person)
     const byRestore = change.closed?.reason?.code === 'EPOCH_ENDED'
-    found.push({ changeId, title, at: back.at, trigger, by, ...(byRestore && { byRestore }) })
+    const again = broughtBack(context, change, access)
+    found.push({
+      changeId,
+      title,
+      at: back.at,
+      trigger,
+      by,
+      ...(byRestore && { byRestore }),
+      ...(again.length > 0 && { broughtBack: again }),
+    })
   }
   return found
 }

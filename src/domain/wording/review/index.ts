@@ -293,6 +293,7 @@ export {
   switchBackText,
   switchWarning,
 } from './standing-state.js'
+export { relatedLines, type RelatedLine } from './related-texts.js'
 export { findSourceFailure, stoodSentences } from './source-texts.js'
 export { whyRulesApply } from './why-rules-apply.js'
 export { currentFiles, type CurrentFile } from './files/current-files.js'

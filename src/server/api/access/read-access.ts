@@ -324,6 +324,11 @@ function visibleReads(reads: ConfigReads, permissions: ReadPermissions): ConfigR
       const outline = reads.outline(changeId)
       return outline && filteredOutline(outline, reads, access)
     },
+    related(query) {
+      if ('path' in query) permissions.admitPrefix(query.path)
+      else admitChange(query.changeId)
+      return reads.related({ ...query, access })
+    },
     pathsOf: (changeId) => (isChangeVisible(changeId) ? reads.pathsOf(changeId) : []),
     filterFor: (person, login) => reads.filterFor(person, login),
     milestones: (changeId) => (isChangeVisible(changeId) ? reads.milestones(changeId) : {}),

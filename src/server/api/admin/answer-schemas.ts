@@ -1,6 +1,7 @@
 /** The JSON answers of a node's status port, as the OpenAPI document describes them. */
 import type {
   IncidentSummary,
+  RelatedChange,
   RolledBack,
   ServiceDetail,
   ServiceList,
@@ -23,7 +24,7 @@ import {
   texts,
   type Fields,
 } from '../http/index.js'
-import type { ChangeRow, SearchAnswer } from './changes-view.js'
+import type { ChangeRow, RelatedAnswer, SearchAnswer } from './changes-view.js'
 import type { DeploymentsAnswer } from './deployments-view.js'
 import type { IncidentAnswer, IncidentSignals, RollbacksAnswer } from './incident-view.js'
 import type { FreezeRow, FreezesAnswer, TimelineAnswer } from './timeline-view.js'
@@ -96,6 +97,25 @@ export const waitingAnswer = objectOf<WaitingAnswer>({
   revision,
 })
 
+const relatedChange = objectOf<RelatedChange>(
+  {
+    relation: explained(
+      text,
+      'Such as `brought-back` or `promotion`. Later versions may add words.',
+    ),
+    changeId: text,
+    title: text,
+    state: text,
+    author: text,
+    openedAt: moment,
+    paths: texts,
+    hasMorePaths: boolean,
+  },
+  'RelatedChange',
+)
+
+export const relatedAnswer = objectOf<RelatedAnswer>({ related: listOf(relatedChange), revision })
+
 const rollback = objectOf<RolledBack>(
   {
     changeId: text,
@@ -104,6 +124,7 @@ const rollback = objectOf<RolledBack>(
     trigger: orNull(text),
     by: texts,
     byRestore: optional(boolean),
+    broughtBack: optional(listOf(relatedChange)),
   },
   'Rollback',
 )

@@ -9,6 +9,7 @@ import {
   type ChangeSearch,
   type ChangeView,
   type FoundChanges,
+  type RelatedChange,
   type RolloutSummary,
   type EndView,
   type TrialSummary,
@@ -26,6 +27,11 @@ export interface ChangesView {
   readonly revision: number
   /** Pass as `before` to get the next page. Null on the last page. */
   readonly next: number | null
+}
+
+export interface RelatedAnswer {
+  readonly related: readonly RelatedChange[]
+  readonly revision: number
 }
 
 export interface SearchAnswer {

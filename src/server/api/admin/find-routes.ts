@@ -6,9 +6,9 @@ import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSearch } from '../../../domain/queries/index.js'
 import type { NodeReads } from '../access/index.js'
 import { admit, readFor, withQuery, type RouteRow } from '../http/index.js'
-import { readInSlices, type ViewClock } from '../reading/index.js'
+import { readInSlices, readPaced, type ViewClock } from '../reading/index.js'
 import { behindOf, changeFilters, cursorOf, cursorSchema, statesIn } from './change-filters.js'
-import { changeRows, searchInSteps, type SearchAnswer } from './changes-view.js'
+import { changeRows, searchInSteps, type RelatedAnswer, type SearchAnswer } from './changes-view.js'
 import { deploymentsView, type DeploymentsAnswer } from './deployments-view.js'
 import type { RollbacksAnswer } from './incident-view.js'
 import { rollbackNoticeMs, rollbacksShownMax, searchLengthMax } from './limits.js'
@@ -26,6 +26,7 @@ export const findRoutes: readonly RouteRow[] = [
     path: '/rollbacks',
     what: 'what was rolled back in the last hours, and why; query: path, change',
   },
+  { path: '/related', what: 'what has become of a change or a value; query: change or path' },
   {
     path: '/deployments',
     what: 'approved deployments, for callers with read access; query: target, q, from, to, author, limit, cursor',
@@ -53,6 +54,8 @@ const moment = {
   minimum: 0,
   maximum: Number.MAX_SAFE_INTEGER,
 } as const
+
+const changeId = { type: 'string', pattern: '^[0-9a-f]{32}$' } as const
 
 const searching = {
   limit: changeFilters.limit,
@@ -97,7 +100,7 @@ export function addFindRoutes(
     '/rollbacks',
     withQuery(operations.rollbacks, {
       path: changeFilters.prefix,
-      change: { type: 'string', pattern: '^[0-9a-f]{32}$' },
+      change: changeId,
     }),
     async (request): Promise<RollbacksAnswer> => {
       const { node } = readerOf(request)
@@ -109,6 +112,20 @@ export function addFindRoutes(
         reads.rollbacks({ ...which, ...where, limit: rollbacksShownMax }),
       )
       return { rollbacks: value, revision }
+    },
+  )
+  server.get<{ Querystring: { path?: string; change?: string } }>(
+    '/related',
+    withQuery(operations.related, { path: changeFilters.prefix, change: changeId }),
+    async (request, reply): Promise<RelatedAnswer> => {
+      const { path = '/', change } = request.query
+      const to = change === undefined ? { path } : { changeId: change }
+      const { value, revision } = await readPaced(
+        readerOf(request).node,
+        readFor(reply),
+        (reads: ConfigReads) => reads.related(to),
+      )
+      return { related: value, revision }
     },
   )
 }

@@ -1,7 +1,7 @@
 export { startStatus } from './server.js'
 export { collectProcessMetrics } from './process-metrics.js'
 export type { ChangeAnswer, ChangeCandidate, PreviewAnswer } from './signing-routes.js'
-export type { ChangeRow, ChangesView, SearchAnswer } from './changes-view.js'
+export type { ChangeRow, ChangesView, RelatedAnswer, SearchAnswer } from './changes-view.js'
 export type { DeploymentsAnswer } from './deployments-view.js'
 export type { ExampleAnswer } from './example-route.js'
 export type { WaitingAnswer, WaitingList, WaitingRow } from './waiting-view.js'

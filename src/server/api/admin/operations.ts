@@ -63,6 +63,11 @@ export const operations = {
   search: reading('searchChanges', 'Search the changes', answers.searchAnswer),
   waiting: reading('listWaiting', 'List the changes that wait for people', answers.waitingAnswer),
   rollbacks: reading('listRollbacks', 'List the recent rollbacks', answers.rollbacksAnswer),
+  related: reading(
+    'listRelated',
+    'List what has become of a change or a value',
+    answers.relatedAnswer,
+  ),
   deployments: reading('listDeployments', 'List approved deployments', answers.deploymentsAnswer),
   standing: reading(
     'listStanding',

@@ -184,6 +184,15 @@ export function changesService(
       const name = isKnown ? `person ${reader.person}` : ''
       return waitingList({ node: reads, name }, query, context.wallMs())
     }),
+    listRelated: unary(context, methods.listRelated, async (request, caller) => {
+      const to =
+        request.path === ''
+          ? { changeId: fields.changeId(request.changeId) }
+          : { path: fields.prefix(request.path) }
+      const how = { consistency: fields.consistency(request), caller }
+      const found = await readPaced(reads, how, (state: ConfigReads) => state.related(to))
+      return { related: found.value, revision: found.revision }
+    }),
     listStanding: unary(context, methods.listStanding, async (request, caller) => {
       const how = { consistency: fields.consistency(request), caller }
       const { value, firstRevision: revision } = await readInSlices(

@@ -74,6 +74,7 @@ export interface ConfigReads extends Pick<
   | 'touched'
   | 'change'
   | 'outline'
+  | 'related'
   | 'firstWrites'
   | 'scanChanges'
   | 'isShortIdTaken'

@@ -141,6 +141,10 @@ const routes: Readonly<Record<Method | 'notices', Route>> = {
   pendingEnds: (reads) => atOnce(reads.pendingEnds(() => true)),
   temporary: byChange((reads, id) => reads.temporary(id)),
   rollbacks: (reads) => reads.rollbacks(page),
+  related: byChange((reads, changeId) => [
+    reads.related({ changeId }),
+    reads.related({ path: '/' }),
+  ]),
   timeline: (reads) => atOnce(reads.timeline({ ...always, ...page })),
   freezes: (reads) => atOnce(reads.freezes(always)),
   blockedByChecks: (reads) => reads.blockedByChecks(),

@@ -100,6 +100,10 @@ function routesFor({ changeIds, prefixes, paths, logPaths }: Subjects): Table<st
       'GET /search': ['?q=cana', '?q=shop'],
       'GET /waiting': ['?person=bob'],
       'GET /rollbacks': plain,
+      'GET /related': [
+        ...prefixes.map((prefix) => `?path=${prefix}`),
+        ...changeIds.map((id) => `?change=${id}`),
+      ],
       'GET /timeline': plain,
       'GET /tlog/*': logPaths,
       'GET /tlog/witnessed/*': logPaths,
@@ -198,6 +202,10 @@ function methodsFor({ changeIds, last, prefixes, paths, messages }: Subjects): T
       'Config/Adoption': [{ paths }, ...changeIds.map((id) => ({ changeIds: [id] }))],
       'Changes/ProposeStream': submits,
       'Changes/ListStanding': [{}],
+      'Changes/ListRelated': [
+        ...paths.map((path) => ({ path })),
+        ...changeIds.map((changeId) => ({ changeId })),
+      ],
       'Services/List': [{}],
       'Services/Get': [{ name: 'shop' }],
       'Trials/Simulate': [{ unit: 'u1', folders: ['/prod/flags/'] }],

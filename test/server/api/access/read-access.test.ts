@@ -74,6 +74,10 @@ function readsOf(client: CountersignClient, changeIds: readonly string[], messag
     'changes.list': () =>
       each(['/', ...paths], (prefix) => client.listChanges({ prefix, withDifference: true })),
     'changes.listWaiting': () => client.listWaiting({ person: 'bob' }),
+    'changes.listRelated': async () => [
+      await each(changeIds, (changeId) => client.listRelated({ changeId })),
+      await each(['/', ...paths], (path) => client.listRelated({ path })),
+    ],
     'changes.listStanding': () => client.listStanding(),
     'changes.preview': message,
     'audit.getReceipt': () => each(changeIds, (id) => client.receipt(id)),

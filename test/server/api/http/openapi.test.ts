@@ -114,6 +114,7 @@ const cases: Readonly<Record<string, readonly Case[]>> = {
   searchChanges: [[200, { query: { q: 'shop' } }]],
   listWaiting: [[200, { query: { person: 'bob' } }]],
   listRollbacks: plain,
+  listRelated: [...plain, [200, { query: { change: undone } }]],
   listDeployments: plain,
   listStanding: plain,
   listFreezes: plain,
