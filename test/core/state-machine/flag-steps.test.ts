@@ -6,7 +6,12 @@ import type { Json, JsonObject } from '../../../src/core/signing/index.js'
 import { customers, onOff, share } from '../../domain/flags/examples.js'
 import { redact } from '../../support/state-machine/redaction-stories.js'
 import { hour } from '../../support/state-machine/harness.js'
-import { routineHarness, RoutineScene } from '../../support/state-machine/routine-scene.js'
+import {
+  routineHarness,
+  RoutineScene,
+  twoStages,
+  usualRule,
+} from '../../support/state-machine/routine-scene.js'
 import {
   allowSteps,
   flag,
@@ -84,4 +89,25 @@ await t.test('the search for the base is limited', async (t) => {
     for (let count = 0; count < limits.choicesUnderStepMax + more; count++) kill(scene)
     t.equal(scene.use({ [flag]: flagOf('acme', 50) }), expected)
   }
+})
+
+await t.test('replicas owe no report of a creation that a step has overwritten', async (t) => {
+  const scene = sceneAt(19)
+  const created = withSwitches(scene, { stages: twoStages })
+  const { reads } = scene.harness.machine
+  t.equal(reads.delivered(created)?.overwritten, undefined)
+  t.equal(scene.use({ [flag]: flagOf('acme', 50) }), 'ACTIVE')
+  const path = scene.at(flag)
+  t.strictSame(reads.delivered(created)?.overwritten, { [path]: reads.get(path)?.modRevision })
+})
+
+await t.test('a step with stages waits for the creation of its flag', async (t) => {
+  const scene = sceneAt(19)
+  scene.rules(usualRule({ stages: twoStages }))
+  allowSteps(scene, flag, { stages: 'required' })
+  scene.set({ [flag]: flagOf('acme', 10) }, { stages: twoStages })
+  const step = (): string => scene.use({ [flag]: flagOf('acme', 50) }, { stages: twoStages })
+  t.equal(step(), 'OVERLAPS_BAKE')
+  scene.after(2 * hour)
+  t.equal(step(), 'ACTIVE')
 })

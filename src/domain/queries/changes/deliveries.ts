@@ -13,6 +13,7 @@ import {
   type ReportTerms,
   type Revision,
 } from '../../../core/approval/index.js'
+import { flagPathsOf } from '../../../core/approval/rules/standing.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import type { Activation } from '../../../core/state-machine/events.js'
 import { grantInForce, grantUntil } from '../../../core/state-machine/rollback/grant.js'
@@ -147,13 +148,24 @@ function overwrittenOf(
   { rollout }: ChangeRow,
   { index, written }: Activation,
 ): Pick<DeliveredChange, 'overwritten'> {
-  // An emergency pauses the rollout, so the history of the others need not be read.
-  if (rollout === undefined || rollout.wordsFrom === index) return {}
-  const later = written.flatMap(({ path, modRevision }) => {
+  if (rollout === undefined) return {}
+  // Only the switch of a new flag overwrites without a pause, so the history of other paths need not be read.
+  const exposed = rollout.wordsFrom === index ? newFlagsAmong(state, written) : written
+  const later = exposed.flatMap(({ path, modRevision }) => {
     const next = state.writeIndex.revisionAfter(path, modRevision)
     return next === undefined ? [] : [[path, next] as const]
   })
   return later.length === 0 ? {} : { overwritten: Object.fromEntries(later) }
+}
+
+function newFlagsAmong(
+  { governance }: ReadContext['state'],
+  written: Activation['written'],
+): Activation['written'] {
+  const created = written.filter(({ previousModRevision }) => previousModRevision === 0)
+  if (created.length === 0) return []
+  const switched = new Set([...governance.standing.values()].flatMap(flagPathsOf))
+  return created.filter(({ path }) => switched.has(path))
 }
 
 /** Returns every running rollout, and the changes with the latest activations and rollbacks, in order of activation. */
