@@ -56,12 +56,13 @@ export function wholeFile(file: WholeFile): Template {
     mayMean,
     laidOut: placesOf(file),
     render,
-    locateLines: (values) => locateLines(file, settingsIn(file, values)),
+    locateLines: (values) => locateLines(file, values),
   }
 }
 
-function locateLines(file: WholeFile, values: Values): readonly FindingPlace[] {
-  const format = formatFor(file, values)
+function locateLines(file: WholeFile, all: Values): readonly FindingPlace[] {
+  const format = formatFor(file, all)
+  const values = settingsIn({ ...file, as: format }, all)
   const tree = file.from.endsWith('/')
     ? joinedTreeOf(placesOf(file), values)
     : treeAt(file.from, values)

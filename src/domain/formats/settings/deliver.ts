@@ -201,19 +201,28 @@ export function startBytesOf(
   return texts.reduce((sum, text) => sum + Buffer.byteLength(text) + bytesPerText, 0)
 }
 
-/** Returns the values without the flags, if the reading omits those. */
+/** Returns the values without the flags that the reading omits. Without `as`, null flags stay. */
 export function settingsIn(
-  reading: Pick<FileReading, 'from' | 'shared' | 'omitsFlags'>,
+  reading: Pick<FileReading, 'from' | 'shared' | 'omitsFlags'> & { readonly as?: Reading['as'] },
   values: Values,
 ): Values {
-  if (reading.omitsFlags !== true) return values
   const folders = flagFoldersOf(placesOf(reading))
-  return new Map([...values].filter(([path]) => !covers(folders, path)))
+  if (reading.omitsFlags === true)
+    return new Map([...values].filter(([path]) => !covers(folders, path)))
+  return lackingNull.has(reading.as) ? withoutNullFlags(folders, values) : values
 }
 
-/** A flag or variant that is null gives a program its own default, as a missing variable does. */
-function withoutNullFlags(reading: EnvironmentReading, values: Values): Values {
-  const folders = flagFoldersOf(placesOf(reading))
+const lackingNull: ReadonlySet<Reading['as'] | undefined> = new Set([
+  'environment',
+  'env',
+  'docker-env',
+  'toml',
+  'properties',
+  'configmap',
+] as const)
+
+/** A flag or variant that is null gives a program its own default, as a missing setting does. */
+function withoutNullFlags(folders: readonly string[], values: Values): Values {
   const kept = new Map(values)
   for (const [path, value] of values) {
     if (typeof value !== 'object' || !covers(folders, path)) continue
@@ -229,10 +238,7 @@ function withoutNullFlags(reading: EnvironmentReading, values: Values): Values {
 function environmentOf(reading: EnvironmentReading, values: Values): Environment {
   const { allowed = [], inherited = [], command = [], systemBytesMax } = reading
   const environment = new Map(inherited)
-  const settings =
-    reading.hasPort === true
-      ? settingsIn({ ...reading, omitsFlags: true }, values)
-      : withoutNullFlags(reading, values)
+  const settings = settingsIn({ ...reading, omitsFlags: reading.hasPort === true }, values)
   // The port serves all values as one tree, so the flags must fit into it too.
   if (reading.hasPort === true) joinedTreeOf(placesOf(reading), values)
   for (const { name, text, place } of placedVariablesOf(

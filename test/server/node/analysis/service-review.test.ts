@@ -155,8 +155,8 @@ await t.test('a file without the flags need not be able to hold them', async (t)
       inputs: [{ from: '/prod/shop/', as: 'text-or-toml', omitsFlags: true }],
     }),
   ]
-  t.match(await alone.said(put({ 'flags/a': null })), stops)
-  t.equal(await beside.said(put({ 'flags/a': null })), '')
+  t.match(await alone.said(put({ 'flags/a': [null] })), stops)
+  t.equal(await beside.said(put({ 'flags/a': [null] })), '')
   t.match(await beside.said(put({ a: null })), stops)
 })
 
