@@ -2,9 +2,13 @@
 import { standingPathOf } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { usage } from '../../base/failures.js'
-import { composeChange, planSwitches, type ChangeRequest } from '../../client/changes/index.js'
+import {
+  composeChange,
+  flagsWrittenBy,
+  planSwitches,
+  type ChangeRequest,
+} from '../../client/changes/index.js'
 import { putDocument } from '../../client/changes/governed-documents.js'
-import { flagInValue } from '../../domain/flags/index.js'
 import { proposeEach } from '../changes/propose-several.js'
 import { ratingAuthor } from '../changes/rating-author.js'
 import type { Awaited } from '../changes/wait.js'
@@ -16,9 +20,7 @@ export async function proposeWithSwitches(
   request: ChangeRequest,
   by: readonly string[],
 ): Promise<readonly Awaited[]> {
-  const flags = request.ops.flatMap((op) =>
-    'value' in op ? (flagInValue(op.path, op.value) ?? []) : [],
-  )
+  const flags = flagsWrittenBy(request.ops)
   if (flags.length === 0) {
     throw usage(
       '--allow needs a flag: a boolean under flags/, or a value with variants.',

@@ -126,6 +126,7 @@ export {
 export { isDuration, jsonOrString, parseLasts, readTyped } from './typed-input.js'
 export { plainHistoryWarnings, replacesSecret } from './rotation.js'
 export {
+  flagsWrittenBy,
   planSwitches,
   switchNameOf,
   usualPercents,

@@ -225,6 +225,54 @@ await t.test('a flag, its steps and its kill switch take one command and one rou
   )
 })
 
+await t.test('a kill switch may write null, and a step brings the flag back', async (t) => {
+  const at = (percent: number): Json => ({
+    variants: { blue: 'b', disabled: null },
+    otherwise: 'disabled',
+    rules: [share(percent, 'blue')],
+  })
+  const { settle, use } = await flagTeam(t, at(10))
+  await settle(`allow checkout --by developers --set ${flagPath}=50%,disabled`)
+  t.equal(await use('disabled'), null)
+  t.same(await use('50%'), at(50))
+})
+
+await t.test('--allow takes a folder for one flag, which has steps only with rules', async (t) => {
+  const { json, said } = await flagTeam(t)
+  const folder = ['variants/on=true', 'variants/off=false', 'otherwise="off"']
+  async function allowedBy(members: readonly string[]): Promise<readonly string[]> {
+    const sets = members.flatMap((one) => ['--set', `${flagPath}/${one}`])
+    const printed = await said('propose --title Flag --allow developers', ...sets)
+    return printed.match(/(?<=may alone set ).*/g) ?? []
+  }
+  const killing = `${rulesPath} to off for all users.`
+  t.strictSame(await allowedBy(folder), [killing])
+  t.strictSame(await allowedBy([...folder, 'rules=[]']), [
+    `${rulesPath} to on for 0 %, 10 %, 50 % or 100 % of users.`,
+    killing,
+  ])
+  const part = await json(`propose --title Part --allow developers --set ${flagPath}/${folder[0]}`)
+  t.match(part.error, { code: 'USAGE' })
+})
+
+await t.test('--allow counts on no switch that has expired or may have ended', async (t) => {
+  const { settle, said, use, pass } = await flagTeam(t, onOff(share(10)))
+  async function create(): Promise<void> {
+    const printed = await said('propose --title Flag --allow developers', ...set(onOff(share(1))))
+    const [, approve = ''] = /in one step: countersign (approve.*)/.exec(printed) ?? []
+    for (const person of ['bob', 'carol']) await said(`${approve} --as ${person}`)
+    await pass(20 * 60_000)
+  }
+  await settle(`allow all --by developers --set ${flagPath}=off --set /prod/shop/replicas=5`)
+  await settle(`propose --title Done --delete ${flagPath}`)
+  await create()
+  t.equal(await use('off'), false)
+  await pass(31 * 86_400_000)
+  await create()
+  t.same(await use('50%'), onOff(share(50)))
+  t.notMatch(await said('allow'), 'steps-2')
+})
+
 await t.test(
   'steps that are copies work until the rules change, and a renewal makes them shares',
   async (t) => {

@@ -2,15 +2,22 @@
 import {
   allowsValue,
   limits,
+  pathsOfStanding,
   type AllowedValues,
   type StandingApproval,
 } from '../../../core/approval/index.js'
 import {
+  flagInFolder,
+  flagInValue,
+  flagsAmong,
+  isUnderFlags,
+  joinFolder,
   killVariantOf,
   meaningOfWord,
   stepVariantOf,
   type StoredFlag,
 } from '../../../domain/flags/index.js'
+import type { ProposedOp } from '../../api/index.js'
 import type { ClusterReads } from '../../api/internal.js'
 import { withTerms } from './terms.js'
 
@@ -20,6 +27,17 @@ export interface PlannedSwitch {
   readonly name: string
   readonly title: string
   readonly document: StandingApproval
+}
+
+/** Returns the flags that these writes define. The members of a folder are one flag, and no flags of their own. */
+export function flagsWrittenBy(ops: readonly ProposedOp[]): readonly StoredFlag[] {
+  const values = new Map(ops.flatMap((op) => ('value' in op ? [[op.path, op.value] as const] : [])))
+  return [...flagsAmong([...values.keys()])].flatMap(([path, members]) => {
+    if (values.has(path)) return flagInValue(path, values.get(path)) ?? []
+    if (!isUnderFlags(path)) return []
+    const folder = joinFolder(path, new Map(members.map((one) => [one, values.get(one)])))
+    return flagInFolder(path, folder) ?? []
+  })
 }
 
 /**
@@ -32,9 +50,10 @@ export async function planSwitches(
   by: readonly string[],
 ): Promise<readonly PlannedSwitch[]> {
   const { approvals } = (await client.listStanding()).value
-  const others = approvals.filter(({ state }) => state !== 'ended')
-  const items = others.flatMap(
-    ({ document }) => document.choices?.filter((choice) => choice.length === 1).flat() ?? [],
+  const others = approvals.filter(({ state }) => state !== 'ended' && state !== 'expired')
+  // One for several paths stays in force after it has ended for a deleted flag, so it is not counted on.
+  const items = others.flatMap(({ document }) =>
+    pathsOfStanding(document).length === 1 ? (document.choices?.flat() ?? []) : [],
   )
   const planned: PlannedSwitch[] = []
   const add = async (item: AllowedValues, kind: 'steps' | 'kill'): Promise<void> => {
