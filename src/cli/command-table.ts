@@ -383,9 +383,9 @@ const changing: CommandRows = {
   allow: {
     summary: 'approve routine changes in advance, so that one person can make them',
     examples: [
-      'allow checkout-off --as alice --by developers --set /prod/shop/new_checkout=false',
-      'allow scale --as alice --by oncall --set /prod/shop/replicas=2..20',
-      'allow debug --as alice --by developers --set /prod/shop/log_level=debug --for 2h',
+      'allow checkout-off --as alice --by operators --set /prod/shop/new_checkout=false',
+      'allow scale --as alice --by operators --set /prod/shop/replicas=2..20',
+      'allow debug --as alice --by operators --set /prod/shop/log_level=debug --for 2h',
       'allow scale --as alice --renew',
       'allow',
     ],

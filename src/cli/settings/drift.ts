@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
 import { counted } from '../../base/wording.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
@@ -7,6 +8,7 @@ import { diffLines, namesOf } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { provenOption } from '../shared-options.js'
 import {
+  hasOwnFiles,
   findCarriedMarks,
   maskSecrets,
   findDrift,
@@ -107,12 +109,20 @@ export function define(command: Command, open: OpenSession): void {
         values.length === 0
           ? 'their order or spelling'
           : `${values.length} of ${counted(values.length + agreeing, 'path')}`
-      throw new CountersignError('DRIFTED', `${where} differ in ${count}.`, { details: result })
+      throw failure(
+        'DRIFTED',
+        `${where} differ in ${count}.`,
+        hasOwnFiles(comparison.settings) ? undefined : withoutPull,
+        result,
+      )
     })
 }
 
 const restAgrees =
   'All else agrees. To check only the rest, let a job without a key accept exit code 4: any drift ends with 1.'
+
+const withoutPull =
+  "Propose the file's flags with `countersign import` (with --prune to delete flags), or edit the file by hand."
 
 const origins = {
   file: 'edited in the files',

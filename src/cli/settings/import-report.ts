@@ -5,6 +5,7 @@ import { counted } from '../../base/wording.js'
 import { deliveredDiff, verifiedDiff, onBaseOf, tierIn } from '../../client/changes/index.js'
 import { momentText } from '../../domain/formats/index.js'
 import {
+  hasOwnFiles,
   maskSecrets,
   secretLines,
   type EarlierChange,
@@ -145,7 +146,7 @@ export function planLines(
     staying.length > 0 && [
       "The cluster's values stay:",
       ...writerLines(staying),
-      '  `countersign pull` brings them into the files (secrets need --identity). To propose the value of a file instead, add --use-file NAME.',
+      `  ${hasOwnFiles(comparison.settings) ? '`countersign pull` brings them into the files (secrets need --identity). ' : ''}To propose the value of a file instead, add --use-file NAME.`,
     ],
     kept.length > 0 &&
       `not deleted, because they may be in files that were left out: ${namesOf(kept)}`,

@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises'
 import t from 'tap'
 import { flagWith } from '../../support/flags.js'
+import { readRepositoryFile } from '../../support/repository.js'
 import { changeOf, Shop } from './two-copies.js'
 
 const shop = await Shop.open(t.testdir())
@@ -37,7 +38,11 @@ for (const [name, leftOut, kept] of [
     }
 
     await shop.change(`--set ${below}flags/${kept}=false --set ${below}flags/new=true`)
-    t.equal((await copy.run('drift')).exit, 1)
+    const drifted = await copy.run('drift')
+    t.equal(drifted.exit, 1)
+    const staying = await copy.run('import --dry-run')
+    t.match(staying.stderr, "The cluster's values stay")
+    for (const { stderr } of [drifted, staying]) t.notMatch(stderr, 'countersign pull')
     t.match(
       (await copy.run(`pull --use-cluster ${below}`)).stderr,
       'pull does not write to a file of',
@@ -80,4 +85,16 @@ await t.test('an id of 64 bits keeps its digits in JSON and YAML', async (t) => 
   t.match((await copy.run('import --dry-run')).stderr, 'a number would lose digits')
   await shop.approve(await copy.propose())
   t.strictSame(await shop.values('/prod/ids/'), { 'flags/set': wanted, 'flags/imported': wanted })
+})
+
+await t.test('imported flags get their kill switches by the command of the guide', async (t) => {
+  const copy = await shop.copy('alice', '/prod/shop/', 'unleash.json')
+  await copy.write(await sample('unleash.json'))
+  await shop.approve(await copy.propose())
+  const [line] =
+    /(?<=^countersign )allow .*/m.exec(readRepositoryFile('docs/guides/flags.md')) ?? []
+  const allowed = await shop.cli(`${line ?? ''} --as alice --yes --json`)
+  await shop.approve(String(allowed.json.result['changeId']))
+  await shop.cli('propose --set /prod/shop/flags/checkout=off --as bob --yes')
+  t.match(await shop.values('/prod/shop/'), { 'flags/checkout': false, 'flags/search': true })
 })

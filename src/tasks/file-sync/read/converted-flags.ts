@@ -45,10 +45,14 @@ export const conversionsOf = (settings: readonly Setting[]): readonly Conversion
   ...new Set(settings.flatMap(({ conversion }) => conversion ?? [])),
 ]
 
+/** False if all files are converted. `pull` then has none to write to. */
+export const hasOwnFiles = (settings: readonly Setting[]): boolean =>
+  settings.length === 0 || settings.some(({ conversion }) => conversion === undefined)
+
 /** Such a file says nothing of a service's other settings, nor of a flag that had to be written by hand. */
 export function isComparedWith(settings: readonly Setting[]): (path: string) => boolean {
   const leftOut = conversionsOf(settings).flatMap((one) => one.leftOut)
-  const hasOthers = settings.length === 0 || settings.some((one) => one.conversion === undefined)
+  const hasOthers = hasOwnFiles(settings)
   const folders = [...new Set(settings.map(({ prefix }) => prefix))]
   const own = new Set(settings.map(({ path }) => path))
   return (path) =>
