@@ -22,7 +22,7 @@ export interface SimulationOptions {
 
 /** How often a replica looks whether its sample has become useful. */
 const lookMs = 1000
-/** A refusal lasts: the key is no service's, or only an edge or an older node answers. */
+/** A refusal lasts: the key is no service's, or only an edge answers. */
 const refusedRestMs = 30 * 60 * 1000
 /** The processor time for one flag. Both times are random, so that they do not show what one user has cost. */
 const workMs = { min: 1000, max: 2000 }

@@ -1,4 +1,4 @@
-/** Warns signers of a flag that an older client has left malformed, of copied steps that a change outdates, and of switches that it ends. */
+/** Warns signers of a malformed flag, which the nodes do not refuse, of copied steps that a change outdates, and of switches that it ends. */
 import {
   everyMember,
   isRestrictedBy,
