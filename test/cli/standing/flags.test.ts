@@ -225,6 +225,17 @@ await t.test('a flag, its steps and its kill switch take one command and one rou
   )
 })
 
+await t.test('a change that lets the steps reach all users says so', async (t) => {
+  const { said, settle } = await flagTeam(t)
+  const staff = (percent: number): Json => onOff({ ...customers('staff'), percent })
+  await settle(`propose --title Flag --set ${flagPath}=${JSON.stringify(staff(10))}`)
+  await settle(`allow steps --by developers --set ${flagPath}=10%,100%`)
+  const warning = /one\s+person\s+can\s+give\s+the\s+flag\s+to\s+all\s+users/
+  for (const value of [false, onOff(share(20))])
+    t.match(await said('preview', ...set(value)), warning)
+  t.notMatch(await said('preview', ...set(staff(20))), warning)
+})
+
 await t.test('a kill switch may write null, and a step brings the flag back', async (t) => {
   const at = (percent: number): Json => ({
     variants: { blue: 'b', disabled: null },

@@ -1,15 +1,20 @@
-/** Warns signers of a malformed flag, which the nodes do not refuse, of copied steps that a change outdates, and of switches that it ends. */
+/** Warns signers of a malformed flag, which the nodes do not refuse, of steps that a change outdates or widens, and of switches that it ends. */
 import {
   everyMember,
   isRestrictedBy,
   restrictionsAgainst,
+  shareRuleOf,
+  withShare,
   type Op,
   type Path,
 } from '../../../core/approval/index.js'
+import { stepsIn } from '../../../core/approval/rules/standing.js'
+import { listOf, membersOf } from '../../../base/unknown-json.js'
 import { firstFew } from '../../../base/wording.js'
 import { hasFeature } from '../../../core/approval/bodies/features.js'
 import { deletedBy, flagsDeletedBy } from '../../../core/state-machine/standing/deleted-flags.js'
 import { sortedIds } from '../../../core/approval/governed.js'
+import { isList } from '../../../core/approval/forms/shape.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
@@ -39,7 +44,9 @@ export function warnOfFlags(context: ReadContext, change: ChangeRow): readonly s
   return [
     ...warnOfMalformed(state, flags, written).slice(0, warningsMax),
     ...(target === undefined ? warnOfSteps(state, new Map([...inline, ...written])) : []),
-    ...(change.activation === undefined ? warnOfEnded(state, ops) : []),
+    ...(change.activation === undefined
+      ? [...warnOfEnded(state, ops), ...warnOfWidened(state, written)]
+      : []),
   ]
 }
 
@@ -98,6 +105,31 @@ function warnOfEnded(state: State, ops: readonly Op[]): readonly string[] {
   return [
     `Deleting a flag ends its switches, and a later flag of its name needs new ones: ${firstFew(sortedIds(names), warningsMax)}.`,
   ]
+}
+
+/** A step follows the approved rules. So whoever takes its conditions away also gives one person more than they had. */
+function warnOfWidened(state: State, written: KnownValues): readonly string[] {
+  if (written.size === 0) return []
+  return sortedIds(state.governance.standing.keys()).flatMap((name) => {
+    const document = state.governance.standing.get(name)
+    if (document === undefined || document.until <= state.logTime) return []
+    const widened = stepsIn(document).find(
+      ({ path, variant }) =>
+        hasConditions(written.get(path), variant) === false &&
+        hasConditions(state.valueAt(path), variant) === true,
+    )
+    if (widened === undefined) return []
+    return `The steps of ${name} now reach only the users whom a rule of ${widened.path} matches. After this change, one person can give the flag to all users. To turn it off and keep its rules, use its kill switch.`
+  })
+}
+
+/** Reports whether the rule that a step would set has conditions. Undefined if no step can be made from this value. */
+function hasConditions(base: Json | undefined, variant: string): boolean | undefined {
+  const step = base === undefined ? undefined : withShare(base, variant, 100)
+  if (step === undefined) return undefined
+  const rules = isList(step) ? step : listOf(membersOf(step)['rules'])
+  const { match } = membersOf(rules[shareRuleOf(rules, variant)])
+  return Object.keys(membersOf(match)).length > 0
 }
 
 /** Below feature level 19 a step was a whole value, so it keeps the rules that the flag had when it was approved. */
