@@ -55,6 +55,8 @@ type takenChange struct {
 	isGranted, isTemporary bool
 	// The ops of its rollback.
 	undo []object
+	// The other paths that its rollback would delete, because it has created them.
+	created map[string]bool
 }
 
 func newLineageState(genesis object) *lineageState {
@@ -143,15 +145,19 @@ func (s *lineageState) takeChange(proposal object, granted []string, parts objec
 		}
 	}
 	isCovered := func(op object) bool { return contains(granted, op.text("path")) }
-	if plan := proposal.object("rollback").objects("ops"); len(plan) > 0 {
+	plan := proposal.object("rollback").objects("ops")
+	if len(plan) > 0 {
 		ops, undo = append(ops, filtered(plan, isCovered)...), plan
 	}
 	// Undoing a later change may skip such a one, and then deletes what it created.
 	mayBeSkipped := proposal.hasAny("lasts", "stages") || proposal.text("kind") == "emergency"
+	created := map[string]bool{}
 	for _, base := range bases {
-		if mayBeSkipped && base.number("modRevision") == 0 {
-			ops = append(ops, opAt(base.text("path"), object{}))
+		path, isNew := base.text("path"), base.number("modRevision") == 0
+		if mayBeSkipped && isNew {
+			ops = append(ops, opAt(path, object{}))
 		}
+		created[path] = isNew && len(plan) == 0 && isCovered(base) && !isGoverning(path)
 	}
 	for _, op := range ops {
 		s.signed[textOfOp(op)] = true
@@ -159,7 +165,7 @@ func (s *lineageState) takeChange(proposal object, granted []string, parts objec
 			s.flags[op.text("path")] = append(s.flags[op.text("path")], value)
 		}
 	}
-	s.changes[changeID] = takenChange{len(granted) > 0, proposal.has("lasts"), filtered(undo, isCovered)}
+	s.changes[changeID] = takenChange{len(granted) > 0, proposal.has("lasts"), filtered(undo, isCovered), created}
 	return nil
 }
 
@@ -182,6 +188,11 @@ func (s *lineageState) takeRollback(changeID string, paths []string) error {
 		return undecided("No earlier step allows this rollback.")
 	}
 	for _, path := range paths {
+		// A choice may have lain over the path. Then the deletion follows when that is undone.
+		if change.created[path] {
+			s.signed[textOfOp(opAt(path, object{}))] = true
+			continue
+		}
 		op := withPath(change.undo, path)
 		// A temporary change also ends if it was extended, or overwritten by a change that was undone.
 		if op == nil || s.writers[path] != changeID && !change.isTemporary {

@@ -63,6 +63,8 @@ class LineageState:
         self._flags: dict[str, list[Any]] = {}
         #: By change: the ops of its rollback, by path. None if its rules allow none.
         self._undo: dict[str, dict[str, Any] | None] = {}
+        #: By change: the other paths that its rollback would delete, because it has created them.
+        self._created: dict[str, set[str]] = {}
         self._temporary: set[str] = set()
         self._standing: dict[str, SignedStanding] = {}
 
@@ -119,6 +121,8 @@ class LineageState:
             # Undoing a later change may skip such a one, and then deletes what it created.
             self._signed.update(_text_of(_op_at(each['path'], {})) for each in proposal['base'] if each['modRevision'] == 0)
         self._undo[change_id] = {op['path']: op for op in plan or undo if op['path'] in granted} if granted else None
+        created = {each['path'] for each in proposal['base'] if each['modRevision'] == 0 and not is_governing(each['path'])}
+        self._created[change_id] = set() if plan else created & granted
 
     def take_standing(self, proposal: dict[str, Any], approvals: list[dict[str, Any]], tier: str) -> None:
         """Their order needs no proof: nodes that would replay an older version could as well omit the newer one."""
@@ -133,6 +137,10 @@ class LineageState:
         undo: Any = self._undo.get(change_id)
         proven(undo is not None, 'No earlier step allows this rollback.')
         for path in paths:
+            # A choice may have lain over the path. Then the deletion follows when that is undone.
+            if path in self._created[change_id]:
+                self._signed.add(_text_of(_op_at(path, {})))
+                continue
             # A temporary change also ends if it was extended, or overwritten by a change that was undone.
             may_write = self._writers.pop(path, None) == change_id or change_id in self._temporary
             proven(path in undo and may_write, 'The rollback writes a path that it cannot write.')

@@ -49,6 +49,8 @@ interface AppliedChange {
   readonly isTemporary: boolean
   /** The ops that a rollback of the change would write, by governing path. */
   readonly undo: ReadonlyMap<Path, Op>
+  /** The other paths that its rollback would delete, because it has created them. */
+  readonly created: ReadonlySet<Path>
 }
 
 interface PathState {
@@ -122,7 +124,7 @@ export class LineageState {
     })
   }
 
-  /** Reports whether this content for the path is in genesis, in a step, or in a step's granted rollback plan. */
+  /** Reports whether this content for the path is in genesis, in a step, or in a step's granted rollback. */
   wasSigned(op: Op): boolean {
     const text = opText(op)
     if (this.#added.signed.get(op.path)?.some((one) => opText(one) === text) === true) return true
@@ -174,7 +176,12 @@ export class LineageState {
       if (value !== undefined) this.#added.bases.set(op.path, [...this.basesAt(op.path), value])
     }
     const undo = new Map((plan ?? previous.filter(isCovered)).map((op) => [op.path, op]))
-    changes.set(changeId, { isGranted: granted.size > 0, isTemporary, undo })
+    const created = new Set(
+      [...granted].filter(
+        (path) => plan === undefined && bases.get(path) === 0 && !isGoverning(path),
+      ),
+    )
+    changes.set(changeId, { isGranted: granted.size > 0, isTemporary, undo, created })
     this.#noteStanding(body, approved)
   }
 
@@ -195,7 +202,12 @@ export class LineageState {
   applyRollback({ rollback: changeId, paths }: RollbackStep): void {
     const change = this.#added.changes.get(changeId)
     if (change?.isGranted !== true) throw new Unproven('no earlier step allows this rollback')
-    const ops = paths.map((path) => {
+    const ops = paths.flatMap((path) => {
+      // A choice may have lain over the path. Then the deletion follows when that is undone.
+      if (change.created.has(path)) {
+        this.#noteSigned({ action: 'delete', path })
+        return []
+      }
       const op = change.undo.get(path)
       const { writer, base } = this.#stateAt(path)
       // A temporary change also ends if it was extended, or overwritten by a change that was undone.

@@ -19,7 +19,7 @@ export interface ChangeStep {
   readonly parts?: readonly Uint8Array[]
 }
 
-/** Says that an earlier step was rolled back at these paths, as approved in advance. */
+/** Says that an earlier step was rolled back at these paths, as its approval allowed. Each is governing, or was created by it. */
 export interface RollbackStep {
   readonly rollback: Hex16
   readonly paths: readonly Path[]

@@ -17,6 +17,7 @@ import {
   type EffectiveRule,
   type Hex32,
   type Id,
+  type Path,
   type Person,
   type ProposeBody,
   type Rule,
@@ -59,6 +60,11 @@ interface Link {
 interface OpenedWrite {
   readonly position: Position
   readonly digest: Hex32 | null
+}
+
+interface RestoredWrite extends OpenedWrite {
+  /** The path, if it was deleted because the change at `position` had created it and was rolled back beneath a choice. */
+  readonly undone?: Path
 }
 
 /** The size of the cache that receipts share. One lineage has a few dozen links at most. */
@@ -108,6 +114,11 @@ class LineageFinder {
       for (const step of link.steps)
         steps.push([position, { ...step, ...(parts.length > 0 && { parts }) }])
       for (const need of link.needs) needs.add(need)
+    }
+    for (const [position, writes] of groupedBy(restored, (one) => one.position)) {
+      const paths = writes.flatMap(({ undone }) => undone ?? [])
+      if (paths.length > 0)
+        steps.push([position, { rollback: this.#activationAt(position).changeId, paths }])
     }
     steps.sort(([a], [b]) => compareCodeUnits(a, b))
     const salts = restored.flatMap(({ position, digest }) => this.#saltOf(position, digest))
@@ -307,14 +318,14 @@ class LineageFinder {
     changeId,
     activation = '',
     takenBack: rollbackId = '',
-  }: ChangeRow): readonly OpenedWrite[] {
+  }: ChangeRow): readonly RestoredWrite[] {
     const back = this.#state.activations.get(rollbackId)
     if (back?.mode !== 'rollback' || back.changeId !== changeId) return []
     const { written } = this.#activationAt(activation)
     const created = new Set(
       written.flatMap((one) => (one.previousModRevision === 0 ? one.path : [])),
     )
-    const finding = mapInSteps(back.written, ({ path, modRevision }) => {
+    const finding = mapInSteps(back.written, ({ path, modRevision }): readonly RestoredWrite[] => {
       if (this.#state.recordReader.isClosed)
         throw new CountersignError('BUSY', 'This node has just installed a snapshot.')
       const { content, skips = modRevision } =
@@ -328,10 +339,19 @@ class LineageFinder {
         path,
         (content.kind === 'deleted' ? skips : modRevision) + 1,
       )
+      if (content.kind === 'deleted' && skips !== modRevision && this.#needsRollbackStep(position))
+        return [{ position, digest: null, undone: path }]
       return [{ position, digest: content.kind === 'detached' ? content.digest : null }]
     })
     // The past does not change between the steps.
     return aside(`signers of ${changeId}`, finding).flat()
+  }
+
+  /** Reports whether a verifier lets this change be skipped only after its rollback. Others may end by themselves. */
+  #needsRollbackStep(position: Position): boolean {
+    const { changeId, grant, stages } = this.#activationAt(position)
+    const { end, review } = this.#state.changes.get(changeId) ?? {}
+    return grant?.plan === 'inverse' && (stages ?? end ?? review) === undefined
   }
 
   #saltOf(position: Position, digest: Hex32 | null): readonly (readonly [Hex32, string])[] {

@@ -130,6 +130,19 @@ function receiptOf(
 
 const off = (harness: ReceiptHarness): string => chosen(harness, { [flag]: 'off' })
 
+/** A temporary choice lies over the change that created its path. That change is rolled back first. */
+function overUndoneCreation(story: (harness: ReceiptHarness, choice: string) => string) {
+  return receiptOf(
+    (it) => {
+      const creation = approved(it, { [replicas]: 5 })
+      const choice = chosen(it, { [replicas]: 2 }, { lasts: '25m' })
+      rolledBack(it, creation)
+      return story(it, choice)
+    },
+    routineHarness({ genesis: { floor: minimum } }, 17),
+  )
+}
+
 /** The trust policy's line `refuse standing` refuses all of them. */
 export async function honestUses() {
   return {
@@ -161,6 +174,8 @@ export async function honestUses() {
     }),
     rolledBack: await receiptOf((it) => rolledBack(it, off(it))),
     ended: await receiptOf((it) => ended(it, chosen(it, { [flag]: 'off' }, { lasts: '1h' }))),
+    endedOverUndone: await overUndoneCreation(ended),
+    rolledBackOverUndone: await overUndoneCreation(rolledBack),
     restoredChoice: await receiptOf((it) => {
       off(it)
       return rolledBack(it, approved(it, { [flag]: 'later' }))
@@ -222,6 +237,9 @@ export async function honestEnds() {
       off(it)
       return rolledBack(it, under)
     }),
+    endedOverChoiceOverUndone: await overUndoneCreation((it) =>
+      ended(it, approved(it, { [replicas]: 9 }, { lasts: '1h' })),
+    ),
     deletionExtended: await receiptOf((it) => {
       approved(it, { [flag]: null }, { lasts: '1h' })
       return ended(it, approved(it, { [flag]: null }, { lasts: '2h' }))
@@ -304,6 +322,7 @@ export async function forgedUses(): Promise<readonly ForgedLineage[]> {
     undecided('another repository', edited(form, writing({ [image]: 'shop:1/evil' })), uncovered),
     ...(await forgedApprovals(uses)),
     ...(await forgedEnds(uses)),
+    ...forgedDeletions(uses),
   ]
 }
 
@@ -423,6 +442,45 @@ async function forgedEnds({ ended }: Record<'ended', Receipt>): Promise<readonly
       'the end of a lasting change',
       forged(withoutGrant, { proposal: lasting }),
       /did not include a rollback/,
+    ),
+  ]
+}
+
+/** The nodes claim the rollback of a change that could not delete the path. */
+function forgedDeletions({
+  endedOverUndone: honest,
+}: Record<'endedOverUndone', Receipt>): readonly ForgedLineage[] {
+  const harness = routineHarness({ genesis: { floor: minimum } }, 17)
+  const steps = honest.lineage?.before ?? []
+  const changeId = 'e'.repeat(32)
+  const claiming = (fields: Partial<ProposeFields>, path: string = replicas): Receipt =>
+    withSteps(
+      honest,
+      ...steps.slice(0, 1),
+      signedStep(harness, { set: { [replicas]: 5 }, changeId, ...fields }),
+      { rollback: changeId, paths: [path] },
+    )
+  const plan = { plan: 'ops', ops: opsOf({ [replicas]: 3 }) } as const
+  const [unsigned, cannot] = [/no approved change has the value/, /the rollback cannot write/]
+  const other = { set: { '/prod/new': 1 } }
+  return [
+    undecided(
+      'a deletion without the rollback of the creation',
+      withSteps(honest, ...steps.filter((step) => !('rollback' in step))),
+      unsigned,
+    ),
+    undecided('a deletion beside the creation', claiming(other, '/prod/new'), unsigned),
+    invalid('a deletion by the creation of another path', claiming(other), cannot),
+    invalid('a deletion of what a plan would keep', claiming({ rollback: plan }), cannot),
+    invalid(
+      'a deletion of what was only overwritten',
+      claiming({ base: [{ path: replicas, modRevision: 2 }] }),
+      cannot,
+    ),
+    invalid(
+      'a deletion of what was created without a rollback',
+      claiming({ rollback: { plan: 'none' } }),
+      /no earlier step allows/,
     ),
   ]
 }
