@@ -8,6 +8,7 @@ import { otherClientData } from '../signing/client-data-forms.js'
 import { recordEnded } from './record-ended-at-16.js'
 import { recordHeld } from './record-held-at-16.js'
 import { recordImports } from './record-imports-at-19.js'
+import { recordLayers } from './record-layers-at-19.js'
 import { recordLinked } from './record-linked-at-16.js'
 import { recordFollowed } from './record-followed-at-19.js'
 import { recordFederated } from './record-federated.js'
@@ -105,6 +106,7 @@ const logs = {
   'reporters-at-19': recordReporters,
   'standbys-at-19': recordStandbys,
   'steps-at-19': recordSteps,
+  'layers-at-19': recordLayers,
 } as const
 
 for (const [name, record] of Object.entries(logs)) {

@@ -181,6 +181,14 @@ export const features = {
   flagSteps: 19,
   /** The deletion of a flag ends its switches, and a switch does not pause the rollout that creates the flag. */
   flagSwitches: 19,
+  /** The deletion by an emergency is written again when it is uncovered, so that it still lapses. */
+  uncoveredDeletions: 19,
+  /** A change has no rollback merely because an older one with the same value will return. */
+  regainedValues: 19,
+  /** A proposed rollback leaves no path to a switch whose end would delete it without a signature. */
+  signedDeletions: 19,
+  /** A kill switch does not stop the rollback of the rules that a step would bring back. */
+  rulesUnderSwitches: 19,
 } as const
 
 type Feature = keyof typeof features

@@ -1,10 +1,11 @@
 /** The writes that the approval of an active change still covers now. authority.ts checks who asks for them. */
-import { predates } from '../../approval/bodies/features.js'
+import { hasFeature, predates } from '../../approval/bodies/features.js'
 import { freezePathOf } from '../../approval/documents/freeze.js'
 import { kindWritten } from '../../approval/documents/registry.js'
 import { later } from '../../approval/forms/duration.js'
 import { atPath, namePaths } from '../../approval/forms/path-list.js'
 import { limits } from '../../approval/limits.js'
+import { stepsIn } from '../../approval/rules/standing.js'
 import type { ChangeKind, Path } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
 import { invariant } from '../../../base/invariant.js'
@@ -18,7 +19,7 @@ import type { Activation, Grant } from '../events.js'
 import { freezeObstacle } from '../freezes.js'
 import { checkRewriteUndoable, checkSplitsNothing } from '../readers/same-readers.js'
 import { refuse, type Refused } from '../refused.js'
-import { isRollingOut, isTemporary } from '../state/change-index.js'
+import { isRollingOut, isTemporary, isUnderReview } from '../state/change-index.js'
 import { lastWriter, type Write } from '../state/config-tree.js'
 import { inOwnSlice, loadHistory } from '../state/large-change.js'
 import type { ChangeRow } from '../state/records.js'
@@ -135,13 +136,17 @@ export function coverRestored(
   return { kind: 'covered', writes: withoutIdleDeletions(state, restored) }
 }
 
-/** Deleting a path that does not exist would be a write without a new revision. A temporary deletion needs one, to find its path. */
+/** Deleting a path that does not exist would be a write without a new revision. A deletion that may end or lapse needs one, to find its path. */
 export function withoutIdleDeletions(state: State, writes: readonly Write[]): readonly Write[] {
+  const mayEnd = (change: ChangeRow | undefined): boolean =>
+    change !== undefined &&
+    ((hasFeature(state.governance, 'uncoveredDeletions') && isUnderReview(change)) ||
+      isTemporary(change))
   return writes.filter(
     ({ op, content, restsOn }) =>
       content !== undefined ||
       state.entries.has(op.path) ||
-      (restsOn !== undefined && isTemporary(state.changes.get(restsOn))),
+      (restsOn !== undefined && mayEnd(state.changes.get(restsOn))),
   )
 }
 
@@ -161,6 +166,7 @@ function checkUntouched(
     isOnlyChosenSince(state, activation, path)
   const areChosen = overChoices && since.every(isChosen)
   if (areChosen && paths.some((path) => hasOrRegains(state, activation, path))) return null
+  if (areChosen && returnsByStep(state, activation)) return null
   return refusal('ROLLBACK_CONFLICT', machineText.writtenSince({ list: namePaths(since) }), {
     paths: since.map((path) => ({ path, by: lastWriter(state, path) ?? '' })),
   })
@@ -170,7 +176,20 @@ function checkUntouched(
 function hasOrRegains(state: State, activation: Activation, path: Path, below = Infinity): boolean {
   if (holdsValueOf(state, activation, path, below)) return true
   const over = state.activationOf(findTemporaryBefore(state, path, below))
-  return over !== undefined && hasOrRegains(state, activation, path, over.index)
+  if (over === undefined) return false
+  // What lies beneath an older change is not from this activation, even if it has the same value.
+  if (hasFeature(state.governance, 'regainedValues') && over.index < activation.index) return false
+  return hasOrRegains(state, activation, path, over.index)
+}
+
+/** Reports whether the activation wrote rules of a flag that only a switch covers, so that a step would bring them back. */
+function returnsByStep(state: State, { changeId, grant }: Activation): boolean {
+  const { governance, changes } = state
+  const change = changes.get(changeId)
+  if (!hasFeature(governance, 'rulesUnderSwitches') || grant?.plan !== 'inverse') return false
+  if (change === undefined || change.isChoice) return false
+  const spared = sparedPaths(state, change)
+  return [...governance.standing.values()].flatMap(stepsIn).some(({ path }) => atPath(spared, path))
 }
 
 /**

@@ -292,9 +292,25 @@ export function sparedPaths(state: State, change: ChangeRow): readonly Path[] {
     if (stillRestsOn(state, activation, path) || !isOnlyChosenSince(state, activation, path))
       return false
     if (holdsValueOf(state, activation, path)) return false
+    if (lacksSignedDeletion(state, change, activation, path)) return false
     const holder = findHolderBefore(state, path, Infinity)
     return holder?.isChoice === true && holder.standing !== change.standing
   })
+}
+
+/** The end of a switch would delete what the change has created. Verifiers believe that only if it was signed with the change. */
+function lacksSignedDeletion(
+  { governance }: State,
+  { end, review }: ChangeRow,
+  { grant, written }: Activation,
+  path: Path,
+): boolean {
+  const isSigned = grant?.plan === 'inverse' || end !== undefined || review !== undefined
+  return (
+    hasFeature(governance, 'signedDeletions') &&
+    !isSigned &&
+    atPath(written, path)?.previousModRevision === 0
+  )
 }
 
 /** Returns the change whose value the choice at this index replaced, if that change has been rolled back since. */
