@@ -44,7 +44,11 @@ function approved(
   ]
 }
 
-async function play(rules: readonly Rule[], steps: readonly Step[]): Promise<Run> {
+async function play(
+  rules: readonly Rule[],
+  steps: readonly Step[],
+  { isSigned = false } = {},
+): Promise<Run> {
   const founding = {
     level: featureLevelMax,
     machines: ['reporter', ...detectors],
@@ -53,6 +57,7 @@ async function play(rules: readonly Rule[], steps: readonly Step[]): Promise<Run
     rules,
     hasDevices: false,
     isAudited: false,
+    isSigned,
   }
   const run = await replay({ founding, steps })
   if (run === null) throw new Error('The cluster cannot be founded.')
@@ -342,4 +347,76 @@ await t.test('a member with the same words in another place holds up no emergenc
     t.equal(run.stateOf(1), 'ACTIVE')
     t.equal(run.stateOf(2) === 'ACTIVE', passes, JSON.stringify([mapping, path, value]))
   }
+})
+
+const undoable: Rule = {
+  ...prod,
+  bake: { for: '2h', overlap: 'allow' },
+  rollback: { plan: 'inverse', by: operators(1) },
+}
+
+const switchable = approved(1, 'policy', {
+  '/sys/standing/a': {
+    until: monday + 30 * day,
+    perDay: 100,
+    people: ['bob'],
+    groups: [],
+    stages: 'none',
+    choices: [[{ path: host, values: ['on', 'off', 'half'] }]],
+  },
+})
+
+const switched = (change: number, value: Json): Step => ({
+  word: 'propose',
+  by: 'bob',
+  change,
+  kind: 'config',
+  standing: 'a',
+  lasts: '5m',
+  set: { [host]: { value } },
+})
+
+await t.test('readers verify the end of a switch over a creation that was undone', async (t) => {
+  const run = await play(
+    [undoable],
+    [
+      ...switchable,
+      ...approved(2, 'config', { [host]: 1 }),
+      switched(3, 'off'),
+      { word: 'rollback', by: 'alice', change: 2 },
+      ...pass('1s', '3h'),
+    ],
+    { isSigned: true },
+  )
+  t.strictSame(run.model.faults, [])
+  t.strictSame([run.stateOf(2), run.stateOf(3)], ['ROLLED_BACK', 'ROLLED_BACK'])
+})
+
+await t.test('an emergency that deletes lapses after two ends above it', async (t) => {
+  const run = await play(
+    [prod, glass],
+    [
+      ...approved(1, 'config', { [port]: 1 }),
+      ...approved(2, 'emergency', { [port]: null }),
+      ...approved(3, 'config', { [port]: 2 }, { lasts: '15m' }),
+      ...approved(4, 'config', { [port]: null }, { lasts: '1h' }),
+      ...pass('1s', '3h', '1s'),
+    ],
+    { isSigned: true },
+  )
+  t.strictSame(run.model.faults, [])
+  t.equal(run.stateOf(2), 'ROLLED_BACK')
+})
+
+await t.test('an older switch with the same value gives a later one no rollback', async (t) => {
+  const run = await play(
+    [undoable],
+    [
+      ...switchable,
+      ...['off', 'half', 'on', 'off'].map((value, at) => switched(at + 2, value)),
+      ...[4, 5].map((change): Step => ({ word: 'rollback', by: 'alice', change })),
+    ],
+  )
+  t.strictSame(run.model.faults, [])
+  t.strictSame([run.stateOf(4), run.stateOf(5)], ['ROLLED_BACK', 'ACTIVE'])
 })

@@ -150,6 +150,9 @@ export class Dice extends SeededRandom {
   }
 
   #standingFeatures(seed: number): readonly string[] {
+    // Among many features, a change is seldom rolled back beneath a switch while receipts are checked.
+    if (seed % 8 === 7)
+      return ['standing', 'grants', 'receipts', ...this.#draw({ rollbacks: 0.5, plans: 0.3 })]
     const drawn = this.#draw(standingShares)
     if (seed % 4 === 0) drawn.push('flags', 'standing')
     if (drawn.includes('forms')) drawn.push('pipeline', 'standing')

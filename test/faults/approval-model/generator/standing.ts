@@ -65,7 +65,8 @@ export class StandingMoves {
       on(uses, dice.has('detectors') ? 4 : 0, ({ proposal }) =>
         actions.chorus('detect', detectors, proposal.change),
       ),
-      on(approvals, 6, (one) => this.#switchInTrouble(one)),
+      // Before the first use, the change in trouble is likely to create its paths.
+      on(approvals, uses.length === 0 ? 30 : 6, (one) => this.#switchInTrouble(one)),
       on(uses, 6, ({ proposal }) => actions.chorus('rollback', humans, proposal.change)),
       on(running, 5, (one) => this.#overwrite(one)),
       on(running, 4, (one) => this.#extend(one)),
@@ -117,7 +118,7 @@ export class StandingMoves {
     return { ...use, ...flaw }
   }
 
-  /** A change of its paths goes wrong, somebody uses the approval, and then that change is rolled back. */
+  /** A change of its paths goes wrong, somebody uses the approval, that change is rolled back, and the switch may end. */
   async #switchInTrouble(approval: Approval): Promise<void> {
     const [dice, ledger, actions] = [this.#dice, this.#ledger, this.#actions]
     if (approval.terms.choices === undefined) return
@@ -131,6 +132,9 @@ export class StandingMoves {
     if (dice.has('detectors') && dice.chance(0.5)) await actions.chorus('detect', detectors, bad)
     await actions.propose({ ...(dice.chance(0.5) && { lasts: '5m' }), ...use })
     await actions.chorus('rollback', humans, bad)
+    // The first tick starts the time of the switch.
+    if (dice.chance(0.7))
+      for (const after of ['1s', '15m']) await actions.take({ word: 'stamp', after })
   }
 
   #goBack(approval: Approval): Promise<void> {
