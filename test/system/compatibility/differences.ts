@@ -24,4 +24,11 @@ export const differences: readonly Difference[] = [
     },
     corrected: '`--set FLAG=50%` is refused under `flags/` if no flag is there',
   },
+  {
+    file: 'test/cli/standing/flags.test.ts',
+    tests: {
+      'a malformed flag is refused before anybody signs': [0, 223],
+    },
+    corrected: "another product's flag is refused under `flags/`",
+  },
 ]
