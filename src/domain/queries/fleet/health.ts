@@ -1,4 +1,4 @@
-/** Decides the state of a unit, and that of a service in one environment. */
+/** Decides the state of a unit, and that of a service in one environment and in all. */
 import {
   driftedSince,
   isUnwell,
@@ -68,4 +68,11 @@ export function healthOf(
   if (requestHarm !== undefined && health !== 'failing') return 'degraded'
   if (!isComplete && (health === 'healthy' || health === 'no-units')) return 'unknown'
   return health === 'healthy' && rollouts.length > 0 ? 'updating' : health
+}
+
+/** `cells` are sorted with sources first. Staging may well be switched off, but replicas there never excuse production. */
+export function overallHealthOf(cells: readonly ServiceCell[]): ServiceHealth {
+  const lastRunning = cells.findLastIndex(({ units }) => units > 0)
+  const counting = cells.filter(({ health }, at) => health !== 'no-units' || at > lastRunning)
+  return healthOrder.find((health) => counting.some((cell) => cell.health === health)) ?? 'unknown'
 }

@@ -15,7 +15,7 @@ import { listDeployments } from './deployments.js'
 import { compareSettings, type SharedSides, listDifferences } from './differences.js'
 import { Environments } from '../../wording/documents/index.js'
 import { Folders } from './folders.js'
-import { healthOf, healthOrder, unitStateOrder } from './health.js'
+import { healthOf, healthOrder, overallHealthOf, unitStateOrder } from './health.js'
 import { cellItemsMax, serviceItemsMax, serviceListBytesMax, serviceUnitsMax } from './limits.js'
 import { findMembers, type Member } from './members.js'
 import { rowsOf, type Row } from './rows.js'
@@ -261,10 +261,11 @@ function sharedSides(
   return source && target ? { from: source, to: target } : { from: [], to: [] }
 }
 
-function withHealth({ name }: Row, cells: readonly ServiceCell[]): ServiceRow {
-  const worst = healthOrder.find((health) => cells.some((cell) => cell.health === health))
-  return { name, health: worst ?? 'unknown', cells }
-}
+const withHealth = ({ name }: Row, cells: readonly ServiceCell[]): ServiceRow => ({
+  name,
+  health: overallHealthOf(cells),
+  cells,
+})
 
 const troubleFirst = (a: ServiceRow, b: ServiceRow): number =>
   healthOrder.indexOf(a.health) - healthOrder.indexOf(b.health) || compareCodeUnits(a.name, b.name)

@@ -91,6 +91,7 @@ export function cellFacts(
 
 /** Returns a phrase such as `lacks "A larger pool"`. It is empty if the unit does not say what it runs. */
 export function unitValuesPhrase({
+  state,
   runs,
   lacks = [],
   lacksTotal = 0,
@@ -106,7 +107,8 @@ export function unitValuesPhrase({
     ...(lacksTotal > lacks.length ? [`and ${lacksTotal - lacks.length} more`] : []),
     ...(runs.isDrifted === true ? ['has edited files'] : []),
   ]
-  if (gaps.length === 0) gaps.push(runs.isLatest ? 'up to date' : 'not up to date')
+  const latest = state === 'died' || state === 'silent' ? 'had the latest values' : 'up to date'
+  if (gaps.length === 0) gaps.push(runs.isLatest ? latest : 'not up to date')
   return joinPhrases(runs.isOnlyWritten === true ? [...gaps, onlyWrittenText] : gaps)
 }
 

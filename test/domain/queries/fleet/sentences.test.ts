@@ -48,6 +48,21 @@ await t.test('each change that a replica lacks is counted by its title', (t) => 
   t.end()
 })
 
+await t.test('a replica whose program has ended keeps its reason, and is not up to date', (t) => {
+  const scene = new FleetScene()
+  scene.set({ 'shop/pool': 1 })
+  const when = { revision: scene.harness.index, since: 1 }
+  const why = 'the program ended with exit code 1'
+  scene.start('a', {
+    problem: { kind: 'silent', ...when },
+    diedOf: { kind: 'failing', why, ...when },
+  })
+  scene.start('b')
+  t.match(scene.service(), { health: 'failing', units: [{ state: 'died', why }, {}] })
+  t.strictSame(replicasOf(scene), ['a had the latest values', 'b up to date'])
+  t.end()
+})
+
 await t.test('a switch has its position, and the end of a temporary one', (t) => {
   const scene = new FleetScene()
   scene.describe('shop', '/prod/shop/**')

@@ -110,6 +110,26 @@ await t.test('only units that report make a service healthy', (t) => {
   t.end()
 })
 
+await t.test('an idle staging does not speak for the service, but an idle production does', (t) => {
+  const scene = new FleetScene()
+  scene.describe('shop', '/staging/shop/**', '/prod/shop/**')
+  const failing = { problem: { kind: 'failing', revision: 1, since: 1 } } as const
+  const staging = { reads: ['/staging/shop/'] }
+  const rows: readonly (readonly [readonly Partial<KnownUnit>[], string])[] = [
+    [[], 'no-units'],
+    [[{}], 'healthy'],
+    [[failing], 'failing'],
+    [[staging], 'no-units'],
+    [[{}, { ...staging, ...failing }], 'failing'],
+  ]
+  for (const [units, health] of rows) {
+    scene.units = []
+    for (const [at, unit] of units.entries()) scene.start(`u${at}`, unit)
+    t.equal(scene.service().health, health, JSON.stringify(units))
+  }
+  t.end()
+})
+
 await t.test('a unit with edited files is shown apart, and hides no failure', (t) => {
   const scene = new FleetScene()
   scene.describe('shop', '/prod/shop/**')
