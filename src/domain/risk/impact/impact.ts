@@ -2,14 +2,16 @@ import { firstFew } from '../../../base/wording.js'
 import { afterChanges, type Edit, type Finding, type Severity, type Subject } from '../subject.js'
 import { modelLoad, type ServiceLoad } from './load-model.js'
 import { amountPaths, readServices, servicesPrefix, type Services } from './services.js'
+import { findUnreadPaths } from './unread-paths.js'
 
 /** Reports the services that a change affects, and its effect on their load. Pass `services` to save parsing. */
 export function findImpact(
-  subject: Pick<Subject, 'edits' | 'configuration' | 'consumers'>,
+  subject: Pick<Subject, 'edits' | 'configuration' | 'consumers' | 'limits'>,
   services: Services = readServices(subject.configuration),
 ): readonly Finding[] {
   return [
     ...blastRadiusFindings(blastRadius(subject.edits, services, subject.consumers)),
+    ...findUnreadPaths(subject, services),
     ...bottlenecks(subject, services),
   ]
 }

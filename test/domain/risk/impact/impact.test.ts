@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { Service } from '../../../../src/core/approval/index.js'
 import { blastRadius } from '../../../../src/domain/risk/impact/impact.js'
-import { findImpact, readServices } from '../../../../src/domain/risk/index.js'
+import { findImpact, readServices, type Subject } from '../../../../src/domain/risk/index.js'
 import { erlangC } from '../../../../src/domain/risk/impact/queueing.js'
 import type { Json } from '../../../../src/core/signing/index.js'
 import { viewOf } from '../view.js'
@@ -78,6 +78,30 @@ await t.test('who reads a path, and who depends on those', (t) => {
       message: 'read by db; also affects their callers: api, web',
     },
   ])
+  t.end()
+})
+
+await t.test('a new value that no service reads gets a note', (t) => {
+  const rows: readonly (readonly [readonly string[], Partial<Subject>, RegExp])[] = [
+    [
+      ['/prod/webb/flags/a'],
+      {},
+      /^\/prod\/webb\/flags\/a: no service reads this; Did you mean \/prod\/web\/\?/,
+    ],
+    [['/prod/mail/a', '/prod/mail/b'], {}, /this and 1 more of its new paths; Check the path/],
+    [['/prod/web/a', '/prod/mail/a'], { consumers: ['web'] }, /^\/prod\/mail\/a: no service/],
+    [['/prod/mail/a'], { consumers: ['mailer'] }, /^$/],
+    [['/prod/mail/a'], { limits: ['documents'] }, /^$/],
+    [['/prod/mail/a'], { edits: [{ path: '/prod/mail/a', before: 1, after: 2 }] }, /^$/],
+    [['/prod/web/a', '/prod/mail/timeout_ms', '/test/web/a', '/sys/groups/a'], {}, /^$/],
+  ]
+  for (const [paths, more, expected] of rows) {
+    const edits = paths.map((path) => ({ path, before: undefined, after: 1 }))
+    const notes = findImpact({ edits, configuration, ...more })
+      .filter(({ ruleId, severity }) => ruleId === 'impact.no-reader' && severity === 'low')
+      .map(({ path = '', message, advice }) => `${path}: ${message}; ${advice}`)
+    t.match(notes.join(), expected, `${paths.join()} ${JSON.stringify(more)}`)
+  }
   t.end()
 })
 
