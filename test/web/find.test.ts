@@ -81,6 +81,8 @@ await t.test('Ctrl-K finds by title, path, person, id and day, by keyboard alone
   for (const [text, name] of [
     ['zurich', 'Move the sessions'],
     ['routing/eu', 'Spread traffic'],
+    ['“Stop the payout job”', 'Stop the payout job'],
+    ['v7', 'Rotate the search index'],
     ['carol partners', 'Turn off rate limits'],
     [`author:erin ${day}`, 'Move the sessions'],
     ['/prod/payouts', /^\/prod\/payouts\/enabled/],

@@ -52,3 +52,14 @@ await t.test('ids and authors', (t) => {
   t.strictSame(parseSearch('author:', now), { words: [] })
   t.end()
 })
+
+await t.test('quotes and the arrow of a difference are not searched for', (t) => {
+  for (const [text, words] of [
+    ['"Raise the pool"', ['Raise', 'the', 'pool']],
+    ["“Raise” „it“ 'now'", ['Raise', 'it', 'now']],
+    ['currency "EUR" → "CHF"', ['currency', 'EUR', 'CHF']],
+    ['bob\'s ""', ["bob's"]],
+  ] as const)
+    t.strictSame(parseSearch(text, now), { words }, text)
+  t.end()
+})

@@ -22,7 +22,7 @@ export {
 export type { DeliveredChange } from './changes/deliveries.js'
 export type { RecordedSource } from './changes/sources.js'
 export type { FirstWrites } from './changes/first-writes.js'
-export type { ChangeSearch, FoundChanges } from './changes/search.js'
+export type { ChangeSearch, DifferenceKey, FoundChanges } from './changes/search.js'
 export type { WaitingChange, WaitingPage } from './changes/waiting.js'
 export { mayTickMatter, type TimedPending } from './deadlines.js'
 export type { HealingView, IsolatedNodeView } from './incidents/healing-view.js'

@@ -8,11 +8,17 @@ interface ParsedSearch {
   readonly id?: string
 }
 
+/** What is copied with a title or a difference, but is no part of it: quotes at either end of a word, and the arrow. */
+const notSearched = /^["'“”„‘’«»]+|["'“”‘’«»]+$|^→$/g
+
 export function parseSearch(text: string, nowMs: number): ParsedSearch {
   // An id is often pasted with a leading `#`, or as the link to its change.
   const id = /^(?:#|\S*#\/changes\/)?([0-9a-f]{4,32})$/i.exec(text.trim())?.[1]?.toLowerCase()
   if (id !== undefined) return { words: [id], id }
-  const all = text.split(/\s+/).filter((word) => word !== '')
+  const all = text
+    .split(/\s+/)
+    .map((word) => word.replace(notSearched, ''))
+    .filter((word) => word !== '')
   const author = all
     .map((word) => /^author:(.+)$/i.exec(word)?.[1]?.toLowerCase())
     .findLast(Boolean)

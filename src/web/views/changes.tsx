@@ -82,7 +82,7 @@ export function Changes({ query }: { readonly query: Query }) {
         {author !== '' && <Filter text={`by ${author}`} without={linkWith({ author: '' })} />}
         <SearchField
           label="Search changes"
-          placeholder="Title, path, person, id or date"
+          placeholder="Title, path, value, person or date"
           text={q}
           linkFor={(text) => linkWith({ q: text })}
         />
@@ -135,7 +135,8 @@ function Progress({
   return (
     <Empty>
       No change matches. Try fewer words, an id such as <code>b634</code>, <code>author:bob</code>,
-      or a day such as <code>yesterday</code> or <code>2026-03-09</code>.
+      or a day such as <code>yesterday</code> or <code>2026-03-09</code>. To find a value that is
+      older than a month, add its month, such as <code>2026-03</code>.
     </Empty>
   )
 }

@@ -19,16 +19,21 @@ import {
 } from '../../../core/state-machine/state/change-list.js'
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
 import { milestonesOf } from './change-view.js'
-import type { Restricted } from '../views.js'
+import type { ChangeSummary, Restricted } from '../views.js'
 
 export interface ChangeSearch extends Restricted {
   /** Newest first, by opening (the default) or by decision. `decided` leaves out open changes. */
   readonly order?: 'opened' | 'decided'
   /**
-   * Every word must match: part of the title, a path or an author's id, a prefix of the change id, or the id of a
-   * person who signed a message about the change. Case and accents are ignored.
+   * Every word must match: part of the title, a path or an author's id, a prefix of the change id, the id of a person
+   * who signed a message about the change, or `emergency` for such a change. Case and accents are ignored.
    */
   readonly words?: readonly string[]
+  /**
+   * Returns the line of difference that this reader sees in the row of a change. A word may match that too, in the
+   * changes of the last {@link differencesSearchedDays} days, or in all that `during` leaves.
+   */
+  readonly differenceOf?: (change: DifferenceKey) => string
   /** Matches if the change was opened, activated or closed in [from, to), or if `text` is part of its title. */
   readonly during?: { readonly from: Ms; readonly to: Ms; readonly text?: string }
   readonly states?: readonly ChangeState[]
@@ -38,6 +43,8 @@ export interface ChangeSearch extends Restricted {
   /** The `next` of the previous call. */
   readonly behind?: ListPosition
 }
+
+export type DifferenceKey = Pick<ChangeSummary, 'changeId' | 'contentDigest' | 'activatedIndex'>
 
 export interface FoundChanges {
   /** A short or empty page does not mean the end; only `next` does. */
@@ -52,16 +59,22 @@ export interface FoundChanges {
 const linesMax = 250
 const rowsMax = 4
 const idDigitsMin = 4
+/** A difference needs several disk reads, which would make the search for an old title slow. */
+const differencesSearchedDays = 30
+const dayMs = 86_400_000
+const emergencyWord = 'emergency'
 
 export function searchChanges(context: ReadContext, query: ChangeSearch): FoundChanges {
   const { changeList } = context.state
   const { limit, behind, access } = query
   const filter = filterOf(context, query)
+  // The difference of one large change is as much work as a call may do.
+  const rowsAtMost = query.differenceOf !== undefined && filter.words.length > 0 ? 1 : rowsMax
   const changeIds: Hex16[] = []
   let [searched, rowsMissed] = [0, 0]
   let next = behind ?? null
   for (const [place, line] of changeList.inOrder(listFor(query), behind)) {
-    if (searched >= linesMax || rowsMissed + changeIds.length >= rowsMax)
+    if (searched >= linesMax || rowsMissed + changeIds.length >= rowsAtMost)
       return { changeIds, next, searched }
     // Access is checked first, so that where a call stops reveals nothing about a restricted change.
     const isRead =
@@ -93,8 +106,13 @@ interface Word {
   readonly isPerson: boolean
 }
 
-interface SearchFilter extends Pick<ChangeSearch, 'states' | 'prefix' | 'author' | 'during'> {
+interface SearchFilter extends Pick<
+  ChangeSearch,
+  'states' | 'prefix' | 'author' | 'during' | 'differenceOf'
+> {
   readonly words: readonly Word[]
+  /** The differences of the changes that were opened since then are searched. */
+  readonly differencesFrom: Ms
 }
 
 function filterOf({ state }: ReadContext, { words = [], ...rest }: ChangeSearch): SearchFilter {
@@ -102,13 +120,18 @@ function filterOf({ state }: ReadContext, { words = [], ...rest }: ChangeSearch)
     text,
     isPerson: state.governance.person(text) !== undefined,
   })
-  return { ...rest, words: words.map(folded).map(wordOf) }
+  const recently = rest.during === undefined ? state.logTime - differencesSearchedDays * dayMs : 0
+  return {
+    ...rest,
+    words: words.map(folded).map(wordOf),
+    differencesFrom: rest.differenceOf === undefined ? Infinity : recently,
+  }
 }
 
 /** A prefilter on the list entry. It returns false only if the change does not match. */
 function mayFit(
   line: ListedChange,
-  { states, prefix, author, during, words }: SearchFilter,
+  { states, prefix, author, during, words, differencesFrom }: SearchFilter,
 ): boolean {
   if (states?.includes(line.state) === false) return false
   if (author !== undefined && line.author !== author) return false
@@ -116,16 +139,16 @@ function mayFit(
   const isOutside =
     during !== undefined && (line.openedAt >= during.to || line.settledBy < during.from)
   if (isOutside && !names(line.title, during.text)) return false
-  if (words.length === 0 || line.paths === null) return true
+  if (words.length === 0 || line.paths === null || line.openedAt >= differencesFrom) return true
   const has = finderIn({ ...line, paths: line.paths })
-  return words.every(({ text, isPerson }) => isPerson || has(text))
+  return words.every(({ text, isPerson }) => isPerson || text === emergencyWord || has(text))
 }
 
 /** Checks on the row what {@link mayFit} could not decide. */
 function fits(
   context: ReadContext,
   changeId: Hex16,
-  { prefix, during, words }: SearchFilter,
+  { prefix, during, words, differenceOf, differencesFrom }: SearchFilter,
 ): boolean {
   if ((prefix ?? during ?? words[0]) === undefined) return true
   const change = context.state.changes.get(changeId)
@@ -139,7 +162,22 @@ function fits(
   const has = finderIn(change)
   const hasSigned = (person: Id): boolean =>
     context.state.decisionIndex.lastSeq(changeId, person) !== undefined
-  return words.every(({ text, isPerson }) => has(text) || (isPerson && hasSigned(text)))
+  const isKind = (text: string): boolean => text === emergencyWord && change.kind === 'emergency'
+  const missing = words.filter(
+    ({ text, isPerson }) => !has(text) && !isKind(text) && !(isPerson && hasSigned(text)),
+  )
+  if (missing.length === 0) return true
+  if (differenceOf === undefined || change.openedAt < differencesFrom) return false
+  const { contentDigest } = change
+  const activation = context.state.activationOf(change)
+  const difference = folded(
+    differenceOf({
+      changeId,
+      contentDigest,
+      ...(activation && { activatedIndex: activation.index }),
+    }),
+  )
+  return missing.every(({ text }) => difference.includes(text))
 }
 
 function finderIn({

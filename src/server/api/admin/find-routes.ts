@@ -6,7 +6,7 @@ import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSearch } from '../../../domain/queries/index.js'
 import type { NodeReads } from '../access/index.js'
 import { admit, readFor, withQuery, type RouteRow } from '../http/index.js'
-import { readInSlices, type ViewClock } from '../reading/index.js'
+import { differenceOf, readInSlices, type ViewClock } from '../reading/index.js'
 import { behindOf, changeFilters, cursorOf, cursorSchema, statesIn } from './change-filters.js'
 import { changeRows, searchInSteps, type SearchAnswer } from './changes-view.js'
 import { deploymentsView, type DeploymentsAnswer } from './deployments-view.js'
@@ -19,7 +19,7 @@ import { waitingView } from './waiting-view.js'
 export const findRoutes: readonly RouteRow[] = [
   {
     path: '/search',
-    what: 'changes by title, path, person or id; query: q, from, to, state, prefix, author, order, limit, cursor',
+    what: 'changes by title, path, value, person or id; query: q, from, to, state, prefix, author, order, limit, cursor',
   },
   { path: '/waiting', what: 'open changes, the most urgent first; query: person, limit' },
   {
@@ -160,6 +160,9 @@ function* found(
   now: () => ConfigReads,
   search: ChangeSearch,
 ): Steps<Omit<SearchAnswer, 'revision'>> {
-  const { changeIds, next, searched } = yield* searchInSteps(now, search)
+  const { changeIds, next, searched } = yield* searchInSteps(now, {
+    ...search,
+    differenceOf: (change) => differenceOf(now(), change),
+  })
   return { changes: yield* changeRows(now, changeIds), next: cursorOf(next), searched }
 }

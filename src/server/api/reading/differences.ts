@@ -3,7 +3,7 @@ import { isRedactedContent } from '../../../base/redacted.js'
 import { isLayoutPath } from '../../../core/approval/index.js'
 import { differenceLine } from '../../../domain/wording/review/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
-import type { ChangeSummary } from '../../../domain/queries/index.js'
+import type { DifferenceKey } from '../../../domain/queries/index.js'
 
 const cachedMax = 20_000
 const cached = new Map<string, Line>()
@@ -14,10 +14,10 @@ interface Line {
   readonly replaced: readonly { readonly path: string; readonly modRevision: number }[]
 }
 
-/** `summary` must come from the same `reads`. That shows that the reader may see the change, also for a cached line. */
+/** The change must come from the same `reads`. That shows that the reader may see it, also for a cached line. */
 export function differenceOf(
   reads: Pick<ConfigReads, 'firstWrites' | 'hidesValues' | 'seesWrite'>,
-  { changeId, contentDigest, activatedIndex = 0 }: ChangeSummary,
+  { changeId, contentDigest, activatedIndex = 0 }: DifferenceKey,
 ): string {
   if (reads.hidesValues === true) return ''
   const key = `${changeId} ${contentDigest} ${activatedIndex}`

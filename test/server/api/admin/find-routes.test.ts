@@ -3,6 +3,7 @@
 import t, { type Test } from 'tap'
 import { windowEnd, type EffectiveRule, type Window } from '../../../../src/core/approval/index.js'
 import { composeReadToken } from '../../../../src/client/api/index.js'
+import type { Json } from '../../../../src/core/signing/index.js'
 import { deploymentPath, deploymentValue } from '../../../../src/domain/deployments/index.js'
 import type {
   ChangesView,
@@ -205,6 +206,54 @@ await t.test('a search goes on by its cursor, and a short id finds its change', 
   ]) {
     t.match(await get(url), { error: { code: 'INPUT_INVALID' } }, url.slice(0, 30))
   }
+})
+
+await t.test('a search finds emergencies, and the values of recent or dated rows', async (t) => {
+  const harness = harnessOf()
+  const { get } = portOf(t, harness)
+  harness.carry({ by: 'alice', title: 'Old', set: { '/prod/host': 'Zürich' } }, ['carol', 'dave'])
+  harness.carry({ ...emergency({ '/prod/limit': 2500 }), title: 'Hurried' }, ['bob'])
+  const found = async (query: string) => titlesOf(await get(`/search?${query}`))
+  t.strictSame(await found('q=zurich'), ['Old'])
+  harness.tick(31 * day)
+  harness.propose({ by: 'alice', title: 'New', set: { '/prod/host': 'Bern' } })
+  for (const [query, titles] of [
+    ['q=emergency', ['Hurried']],
+    ['q=Emergency+limit', ['Hurried']],
+    ['q=emergency+host', []],
+    ['q=bern+new', ['New']],
+    ['q=zurich', ['New']],
+    [`q=zurich&to=${monday + day}`, ['Old']],
+    [`q=2500&to=${monday + day}`, ['Hurried']],
+  ] as const)
+    t.strictSame(await found(query), titles, query)
+})
+
+await t.test('a search for a value tells only those who may read it', async (t) => {
+  const harness = new AuditHarness({}, 18)
+  const { get } = portOf(t, harness)
+  const write = (title: string, set: Readonly<Record<string, Json>>) =>
+    harness.carry({ by: 'alice', title, set }, quorum).changeId
+  const restrict = (name: string, path: string) => {
+    const set = { [`/sys/readers/${name}`]: json({ paths: [path], people: ['alice'], groups: [] }) }
+    harness.carry({ by: 'alice', kind: 'policy', set }, quorum)
+  }
+  write('Closed', { '/prod/closed/a': 'canary' })
+  const pasted = write('Pasted', { '/prod/contact': 'canary' })
+  write('Replacing', { '/prod/contact': 'desk' })
+  const found = async (word: string, headers = {}) =>
+    titlesOf(await get(`/search?q=${word}`, headers))
+  const all = ['Replacing', 'Pasted', 'Closed']
+  t.strictSame(await found('canary'), all)
+  t.strictSame(await found('canary', { via: '1.1 proxy' }), [], 'http.config admits no proxy')
+
+  restrict('closed', '/prod/closed/**')
+  restrict('pasted', `/sys/changes/${pasted}`)
+  t.strictSame([await found('canary'), await found('desk')], [[], ['Replacing']])
+  const reader = { clusterId: harness.clusterId, person: 'alice', signer: signerOf('alice') }
+  const asAlice = { 'countersign-token': composeReadToken(reader, Date.now()) }
+  t.match(await found('canary', asAlice), { length: 3 })
+  t.strictSame(await found('canary'), [], 'also after an auditor has searched')
 })
 
 await t.test('nothing is told of a change that is closed to those who look on', async (t) => {
