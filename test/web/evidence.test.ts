@@ -1,11 +1,12 @@
 /** The page makes the same evidence as the terminal, and its report can be printed. */
-import { readFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
+import path from 'node:path'
 import t from 'tap'
-import { verifyEvidence } from '../../src/tasks/evidence/evidence-folder.js'
+import { run } from '../cli/terminal.js'
 import { FakeNode } from '../support/fake-admin-node.js'
 import { auditedDays, hostileTitle, period, ticket } from '../support/state-machine/audited-days.js'
 import { downloaded, faultsOf, pageHarness, picture } from './browser.js'
-import { serve } from './serve-harness.js'
+import { genesisOf, serve } from './serve-harness.js'
 
 await t.test('four files that an auditor verifies', async (t) => {
   const { harness } = auditedDays()
@@ -46,9 +47,16 @@ await t.test('four files that an auditor verifies', async (t) => {
   await downloaded(page, 'List for a spreadsheet', folder)
   await downloaded(page, 'Old and new values', folder)
   await downloaded(page, 'Proof and receipts', folder)
-  const { verdict, evidence } = await verifyEvidence(folder, harness.trust)
-  t.equal(verdict, 'valid')
-  t.equal(evidence?.rows.length, 7)
+  await writeFile(path.join(folder, 'genesis.json'), genesisOf(harness))
+  const command = await page.getByText(/^countersign audit verify/).innerText()
+  const words = command.replace('FOLDER', '.').split(' ').slice(1)
+  const { json } = await run([...words, '--json'], { workingDirectory: folder })
+  t.match(json.result, { verdict: 'valid', rows: 7 }, 'the command needs no cluster folder')
+
+  await page.getByLabel('Last day').fill('2999-12-31')
+  await page.getByRole('button', { name: 'Make the evidence' }).click()
+  await page.getByText(/^Listed so far under .* does not reach 3000-01-01/).waitFor()
+  await picture(page, 'evidence-unended')
   t.strictSame(complaints, [])
 
   await page.goto('about:blank')

@@ -236,7 +236,7 @@ await t.test(
     const { changeId: written } = (await stage.client.get('/sys/readers/treasury')).value
     for (const [page, outcome] of [
       [bob, /bob is not allowed to read the entries of the audit log/],
-      [alice, /Complete under \/prod\/none\//],
+      [alice, /Listed so far under \/prod\/none\//],
     ] as const) {
       await stage.until(
         'a checkpoint with the restricted change',

@@ -4,7 +4,6 @@ import path from 'node:path'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
-import { timeText } from '../../base/time-text.js'
 import { commit, version } from '../../base/version.js'
 import {
   findingLine,
@@ -17,6 +16,7 @@ import { verifyEvidence, writeEvidence } from '../../tasks/evidence/evidence-fol
 import {
   buildName,
   cautionsOf,
+  coveredText,
   evidenceFiles,
   goesAround,
   isWithoutReceipt,
@@ -26,10 +26,10 @@ import {
   parsePrefix,
   parseScope,
   parseStart,
-  periodText,
   proofLines,
   proofReveals,
   totalsOf,
+  unendedText,
   type Evidence,
   type EvidenceCheck,
   type EvidenceSource,
@@ -65,12 +65,8 @@ export async function exportEvidence(
     onProgress,
   })
   const check = await writeEvidence(session.resolve(folder), lines, trust, { isPrivate, hasProof })
-  const { scope } = check.evidence ?? { scope: asked }
-  if (asked.until !== null && scope.until === null) {
-    output.warn(
-      `The log does not reach ${timeText(asked.until)} yet. The list ends at its checkpoint.`,
-    )
-  }
+  const unended = unendedText(asked, check.evidence?.scope ?? asked)
+  if (unended !== undefined) output.warn(unended)
   const files = Object.values(evidenceFiles).filter(
     (name) => hasProof || name !== evidenceFiles.proof,
   )
@@ -173,7 +169,7 @@ function report(
     output.result(result, () => [
       ...first(),
       '',
-      `Complete under ${scope.prefix}, ${periodText(scope, signedAt)}.`,
+      coveredText(scope, signedAt),
       totals.join(' '),
       ...omissionTexts(evidence),
       ...cautionsOf(evidence),

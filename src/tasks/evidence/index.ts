@@ -5,14 +5,23 @@ export { isWithoutReceipt, proofLines, type EvidenceSource } from './make-proof.
 export { omissionTexts, omittedFrom } from './omissions.js'
 export { buildName, evidenceFiles } from './proof-format.js'
 export { readersFolder } from './read-check.js'
-export { cautionsOf, goesAround, proofReveals, reportLines, totalsOf } from './report.js'
 export {
+  cautionsOf,
+  goesAround,
+  proofReveals,
+  reportLines,
+  totalsOf,
+  verifyCommand,
+} from './report.js'
+export {
+  coveredText,
   isUnder,
   parseEnd,
   parsePrefix,
   parseScope,
   parseStart,
   periodText,
+  unendedText,
   type Scope,
   type ScopeTexts,
 } from './scope.js'

@@ -6,7 +6,7 @@ import { escapeLine } from '../../domain/wording/review/index.js'
 import type { Evidence } from './check-proof.js'
 import { evidenceFiles } from './proof-format.js'
 import { isRoutine, type Row } from './rows.js'
-import { periodText } from './scope.js'
+import { periodText, type Scope } from './scope.js'
 import { standingText } from '../../domain/wording/documents/index.js'
 import type { StandingRow } from './standing-approvals.js'
 
@@ -110,16 +110,20 @@ export function* reportLines(evidence: Evidence): Generator<string> {
   yield `<p>End of the list. Rows: ${rows.length}.</p></main></body></html>\n`
 }
 
-function proofSection({ scope, origin, first, size, root, signedAt, outside }: Evidence): string[] {
+/** Returns the command for an auditor, whose machine has no cluster folder. */
+export function verifyCommand(scope: Scope): string {
   const iso = (ms: number): string => timeText(ms).replace(' ', 'T')
   // A period that begins with a restore begins within a second, and the option takes whole ones.
   const since = iso(Math.ceil(scope.since / 1000) * 1000)
   const until = scope.until === null ? '' : ` --until ${iso(scope.until)}`
-  const command = `countersign audit verify FOLDER --genesis genesis.json --prefix ${scope.prefix} --since ${since}${until}`
+  return `countersign audit verify FOLDER --genesis genesis.json --prefix ${scope.prefix} --since ${since}${until}`
+}
+
+function proofSection({ scope, origin, first, size, root, signedAt, outside }: Evidence): string[] {
   return [
     '<h2>How to verify that the list is complete</h2>',
     `<p>This page proves nothing by itself. Put it in one folder with ${evidenceFiles.csv} and ${evidenceFiles.proof}, get genesis.json from a source that you trust, and run this offline:</p>`,
-    `<p><code>${html(command)}</code></p><ul>`,
+    `<p><code>${html(verifyCommand(scope))}</code></p><ul>`,
     `<li>It rebuilds this page and the CSV from leaves ${first} to ${size - 1} of the audit log, and checks each row's receipt: signatures, approvers and rules. It relies on a majority of the nodes, or on the witnesses in your trust policy.</li>`,
     `<li>Ratifications and rollbacks are known up to ${timeText(signedAt)}. Proposals that never took effect are not listed.</li>`,
     `<li>Writes of this period outside the prefix: ${outside.all}. Of those, under /sys/ (people, keys and policies): ${outside.system}.</li>`,

@@ -71,3 +71,18 @@ export function periodText({ since, until }: Scope, signedAt: number): string {
     until === null ? `the checkpoint of ${timeText(signedAt)}` : `just before ${timeText(until)}`
   return `from ${timeText(since)} to ${end}`
 }
+
+/** Says what valid evidence covers. A period without an end gains changes, so its list is never called complete. */
+export function coveredText(scope: Scope, signedAt: number): string {
+  const listed = `under ${scope.prefix}, ${periodText(scope, signedAt)}.`
+  return scope.until === null
+    ? `Listed so far ${listed} Later changes are missing.`
+    : `Complete ${listed}`
+}
+
+/** Returns undefined unless the evidence ends before the end that was asked for. */
+export function unendedText(asked: Scope, made: Scope): string | undefined {
+  return asked.until === null || made.until !== null
+    ? undefined
+    : `The log does not reach ${timeText(asked.until)} yet. Export the list again once the period has ended.`
+}

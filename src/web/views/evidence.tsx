@@ -5,6 +5,7 @@ import { timeText } from '../../base/time-text.js'
 import {
   buildName,
   cautionsOf,
+  coveredText,
   evidenceFiles,
   goesAround,
   omissionTexts,
@@ -12,10 +13,14 @@ import {
   periodText,
   proofReveals,
   totalsOf,
+  unendedText,
+  verifyCommand,
+  type Scope,
 } from '../../tasks/evidence/index.js'
 import { plainReason } from '../../domain/wording/review/index.js'
 import { makeEvidence, type MadeEvidence } from '../audit-log/make-evidence.js'
 import type { Failure } from '../http.js'
+import { namedRestores } from '../named-restores.js'
 import { FailureNote } from '../parts/answered.js'
 import { Field, Notice, PageHeader, Panel, submitTo } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
@@ -27,7 +32,7 @@ type Work =
   | { readonly kind: 'idle' }
   | { readonly kind: 'working'; readonly progress: string }
   | { readonly kind: 'failed'; readonly failure: Failure }
-  | { readonly kind: 'done'; readonly made: MadeEvidence }
+  | { readonly kind: 'done'; readonly asked: Scope; readonly made: MadeEvidence }
 
 export function Evidence({ query }: { readonly query: Query }) {
   const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id)
@@ -55,6 +60,7 @@ export function Evidence({ query }: { readonly query: Query }) {
       onProgress('reading the log')
       show({
         kind: 'done',
+        asked: scope,
         made: await makeEvidence(scope, {
           clusterId,
           version,
@@ -101,7 +107,7 @@ export function Evidence({ query }: { readonly query: Query }) {
           </div>
         </form>
         {work.kind === 'failed' && <FailureNote failure={work.failure} />}
-        {work.kind === 'done' && <Result made={work.made} />}
+        {work.kind === 'done' && <Result asked={work.asked} made={work.made} />}
       </div>
     </div>
   )
@@ -146,17 +152,22 @@ function withWholeTimes(text: string) {
     .map((part, at) => (at % 2 === 0 ? part : <time key={at}>{part}</time>))
 }
 
-function Result({ made }: { readonly made: MadeEvidence }) {
+function Result({ asked, made }: { readonly asked: Scope; readonly made: MadeEvidence }) {
   const { verdict, findings, evidence, files } = made
   const { scope, signedAt } = evidence
   const open = findings
     .filter((each) => each.verdict !== 'valid')
     .map(({ found }) => plainReason(found))
+  const unended = unendedText(asked, scope)
+  const covered =
+    verdict === 'valid'
+      ? coveredText(scope, signedAt)
+      : `Not verified: ${open.join('; ')}. Listed under ${scope.prefix}, ${periodText(scope, signedAt)}.`
+  const restores = namedRestores().map((name) => ` --restore ${name}`)
   return (
     <Panel title="Evidence" class="stack">
-      <Notice tone={verdict === 'valid' ? 'good' : 'warn'}>
-        {verdict === 'valid' ? 'Complete' : `Not verified: ${open.join('; ')}. Listed`} under{' '}
-        <code>{scope.prefix}</code>, {withWholeTimes(periodText(scope, signedAt))}.
+      <Notice tone={verdict === 'valid' && unended === undefined ? 'good' : 'warn'}>
+        {withWholeTimes(`${covered} ${unended ?? ''}`)}
       </Notice>
       {[...omissionTexts(evidence), ...cautionsOf(evidence)].map((text) => (
         <Notice key={text} tone="warn">
@@ -182,8 +193,10 @@ function Result({ made }: { readonly made: MadeEvidence }) {
         <>
           <p>
             Save all four in one folder, under these names. This page is only as honest as its node,
-            so the auditor checks them with <code>countersign audit verify FOLDER</code>.
+            so the auditor checks them, with <code>genesis.json</code> from the cluster folder of a
+            member whom they trust:
           </p>
+          <pre class="evidence-command">{verifyCommand(scope) + restores.join('')}</pre>
           <p>
             <strong>Before you hand it over:</strong> {proofReveals}
           </p>

@@ -246,7 +246,11 @@ await t.test('the changes of a period', async (t) => {
   t.match(await exporting('x', ...asked, '--format', 'cef'), { exit: 2 })
 
   log.checkpoint = midway.note
-  t.match(await exporting('old', ...asked), { exit: 0, stderr: /does not reach 2026-01-09/ })
+  t.match(await exporting('old', ...asked), {
+    exit: 0,
+    stdout: /Listed so far under/,
+    stderr: /does not reach 2026-01-09/,
+  })
   t.match(await verifying('old', ...trust, ...asked), { exit: 9, stderr: /ends at 2026-01-07/ })
   const old = (await readFile(at('old', 'proof.jsonl'), 'utf8')).split('\n')
   await writeFile(
