@@ -135,7 +135,7 @@ await t.test('targeting keeps what it cannot show, and hostile names stay text',
   const { page, complaints } = await onPhone(t, harness, '/flags')
   await openFlag(page, flagPath)
   await page.getByText('this rule is kept as it is').waitFor()
-  const answer = await tryUser(page, { '<img src=x>': '4711' })
+  const answer = await tryUser(page, { '<img src=x>': ' 4711 ' })
   await answer.getByText('Rule 2 decides').waitFor()
   await checkEveryScreen(t, page, 'flag')
   t.equal(await page.locator('main img').count(), 0)

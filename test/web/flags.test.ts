@@ -2,7 +2,7 @@
 import t from 'tap'
 import { generateIdentity } from '../../src/client/api/index.js'
 import { customers, flagPath, onOff, share } from '../domain/flags/examples.js'
-import { hour, json, person, policy, rule } from '../support/state-machine/harness.js'
+import { group, hour, json, person, policy, rule } from '../support/state-machine/harness.js'
 import { diffVerified } from './browser.js'
 import { stepFlag, useKillSwitch } from './flags-steps.js'
 import { allow, button, checkOnPhone, go, onPhone, shop } from './routine-harness.js'
@@ -45,6 +45,11 @@ await t.test('a copy of a flag is a button, until the rules of its flag change',
   await page.getByText(`${flagPath} is 50 % of users`).waitFor()
   t.same(harness.value(flagPath), steps[2])
   await checkOnPhone(t, page, 'flag-steps')
+  const classOf = (name: string) => button(page, name).getAttribute('class')
+  t.same(
+    [await classOf('Turn off for all users'), await classOf('Set to 0 % of users')],
+    ['danger', 'first'],
+  )
 
   harness.carry({ by: 'alice', set: { [flagPath]: withGlobex } }, ['bob', 'carol'])
   await go(page, `/value?path=${flagPath}`)
@@ -79,10 +84,16 @@ await t.test('a step is a button that follows the rules of its flag', async (t) 
 
 await t.test('a new flag comes with its steps and its kill switch', async (t) => {
   const harness = shop()
+  const set = { '/sys/groups/machines': json(group('machines', ['analyser'])) }
+  harness.carry({ by: 'alice', set }, ['bob', 'carol'])
   const { page, complaints } = await onPhone(t, harness, '/flag?folder=/prod/shop/&name=checkout')
   await button(page, 'Continue').click()
   await page.getByText('Choose who may use its switches.').waitFor()
   await page.getByLabel('Who may use them').selectOption('person:carol')
+  t.same(await page.getByRole('option', { name: 'Any member of' }).allTextContents(), [
+    'Any member of operators',
+    'Any member of security',
+  ])
   await checkOnPhone(t, page, 'flag-new')
   await button(page, 'Continue').click()
   for (const number of [1, 2, 3]) {

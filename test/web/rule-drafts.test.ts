@@ -91,9 +91,26 @@ await t.test('what cannot be stored is a problem', (t) => {
     [{ conditions: [row('since', 'date is from', '1.3.2026')] }, /must be a date/],
     [{ percent: '101' }, /0 to 100/],
     [{ percent: 'half' }, /0 to 100/],
+    [{ percent: '%' }, /0 to 100/],
+    [{ conditions: [noCondition] }, /Name the attribute/],
+    [{ conditions: [{ ...noCondition, values: 'pro' }], percent: '5' }, /Name the attribute/],
   ]
   for (const [fields, problem] of cases)
     t.match(problemOf({ ...newRule('on', []), ...fields }), problem)
   t.equal(problemOf({ ...newRule('on', [plan]), percent: '0.5' }), undefined)
+  t.end()
+})
+
+await t.test('a percentage may have its sign, and a blank condition is left out', (t) => {
+  const plan = row('plan', 'is one of', 'pro')
+  const cases: readonly (readonly [Partial<RuleDraft>, JsonObject])[] = [
+    [{ percent: '10%' }, { percent: 10 }],
+    [{ percent: ' 0.5 % ', conditions: [noCondition] }, { percent: 0.5 }],
+    [{ conditions: [noCondition, plan] }, { match: { plan: ['pro'] } }],
+  ]
+  for (const [fields, rule] of cases) {
+    const draft = { ...newRule('on', []), ...fields }
+    t.strictSame([problemOf(draft), ruleOf(draft)], [undefined, { ...rule, variant: 'on' }])
+  }
   t.end()
 })

@@ -44,9 +44,19 @@ export function draftsOf({
   })
 }
 
-export function problemOf({ percent, conditions, unedited, kept }: RuleDraft): string | undefined {
+const shareOf = (percent: string): number => Number(percent.replace(/(?<=\d)\s*%\s*$/, ''))
+
+/** A blank condition is left out, unless the rule says nothing else. That rule would give the variant to all users. */
+function conditionsOf({ percent, conditions }: RuleDraft): readonly ConditionDraft[] {
+  const filled = conditions.filter(({ attribute, values }) => (attribute + values).trim() !== '')
+  const isUnfinished = filled.length === 0 && percent.trim() === ''
+  return filled.length === conditions.length || isUnfinished ? conditions : filled
+}
+
+export function problemOf(draft: RuleDraft): string | undefined {
+  const { percent, unedited, kept } = draft
   if (kept !== undefined) return undefined
-  const share = Number(percent)
+  const [conditions, share] = [conditionsOf(draft), shareOf(percent)]
   return (
     (conditions === unedited ? undefined : problemOfConditions(conditions)) ??
     (share >= 0 && share <= 100 ? undefined : 'A percentage is a number from 0 to 100.')
@@ -55,13 +65,14 @@ export function problemOf({ percent, conditions, unedited, kept }: RuleDraft): s
 
 /** The draft must have no problem. */
 export function ruleOf(draft: RuleDraft): JsonObject {
-  const { variant, percent, conditions, written = {}, unedited, kept } = draft
+  const { variant, percent, written = {}, unedited, kept } = draft
   if (kept !== undefined) return written
+  const conditions = conditionsOf(draft)
   const match = conditions === unedited ? written['match'] : matchOf(conditions)
   return {
     ...(match !== undefined && { match }),
     // Adding zero turns -0, which cannot be signed, into 0.
-    ...(percent.trim() !== '' && { percent: Number(percent) + 0 }),
+    ...(percent.trim() !== '' && { percent: shareOf(percent) + 0 }),
     variant,
   }
 }

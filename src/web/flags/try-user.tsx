@@ -38,7 +38,11 @@ export function TryUser({
     ...rules.flatMap(({ match }) => match.map((one) => one.attribute)),
   ])
   const attributes = rules.length === 0 ? [] : [...named].slice(0, attributesMax)
-  const context = Object.fromEntries([...typed].filter(([, text]) => text !== ''))
+  const context = Object.fromEntries(
+    [...typed]
+      .map(([name, text]) => [name, text.trim()] as const)
+      .filter(([, text]) => text !== ''),
+  )
   return (
     <Panel title="What does this user get?">
       <div class="stack">

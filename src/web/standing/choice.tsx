@@ -118,7 +118,7 @@ export function Choice({ choice, current, lasts, choose }: ChoiceProps) {
                   <button
                     key={at}
                     type="submit"
-                    class="first"
+                    class={isOnOrOff(only.path, value) && value === false ? 'danger' : 'first'}
                     name={only.path}
                     value={at}
                     disabled={isCurrent({ path: only.path, value })}

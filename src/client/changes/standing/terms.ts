@@ -165,16 +165,27 @@ function withoutCopies({ note }: TermsAccess, kept: Choices): Choices {
 }
 
 /** Returns the groups and the active people, which are those that a standing approval can name. */
-export async function readChoosers(
-  client: ClusterReads,
-): Promise<{ readonly groups: readonly string[]; readonly people: readonly Person[] }> {
+interface Choosers {
+  /** A group admits only its humans, so one without any, such as `detectors`, is not offered. */
+  readonly groups: readonly string[]
+  readonly allGroups: readonly string[]
+  readonly people: readonly Person[]
+}
+
+export async function readChoosers(client: ClusterReads): Promise<Choosers> {
   const [groups, people] = await Promise.all([
     client.list('/sys/groups/'),
     client.list('/sys/people/'),
   ])
+  const active = documentsIn('person', people.value).filter(({ status }) => status === 'active')
+  const humans = new Set(active.filter(({ kind }) => kind === 'human').map(({ id }) => id))
+  const all = documentsIn('group', groups.value)
   return {
-    groups: documentsIn('group', groups.value).map(({ name }) => name),
-    people: documentsIn('person', people.value).filter(({ status }) => status === 'active'),
+    groups: all
+      .filter(({ members }) => members.some((id) => humans.has(id)))
+      .map(({ name }) => name),
+    allGroups: all.map(({ name }) => name),
+    people: active,
   }
 }
 
@@ -190,7 +201,7 @@ async function findChoosers(
   const [people, groups] = [new Set<string>(), new Set<string>()]
   for (const text of texts) {
     const [, kind, name = ''] = /^(?:(group|person):)?(.*)$/s.exec(text) ?? []
-    const isGroup = kind !== 'person' && found.groups.includes(name)
+    const isGroup = kind !== 'person' && found.allGroups.includes(name)
     const isPerson = kind !== 'group' && found.people.some(({ id }) => id === name)
     if (isGroup && isPerson) {
       throw usage(`${name} is a group and a person.`, `Write group:${name} or person:${name}.`)
