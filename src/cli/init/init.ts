@@ -9,6 +9,7 @@ import { addChoices, choose } from './choose.js'
 import { genesisDocument } from './genesis-document.js'
 import type { InviteOptions } from './invite.js'
 import { carriedSteps, nextSteps, pipelineSteps, reportingSteps } from './next-steps.js'
+import { parseCoolOff } from './settings.js'
 import {
   createCluster,
   exampleGenesisPlan,
@@ -345,6 +346,19 @@ async function planInit(
       'Use them with --draft to see what they write into a genesis file.',
     )
   }
+  const { name, person, approvals, coolOff } = options
+  if (
+    (name ?? person ?? options.path ?? approvals) !== undefined &&
+    (example || genesisFile !== undefined)
+  ) {
+    throw usage(
+      '--name, --person, --path and --approvals do not apply to --example or a genesis file.',
+      'Use them with --draft to see what they write into a genesis file.',
+    )
+  }
+  if (coolOff !== undefined && genesisFile !== undefined) {
+    throw usage('--cool-off does not apply to a genesis file.', 'Write its `coolOff` instead.')
+  }
   if (options.lowRiskPipelines === false && genesisFile !== undefined) {
     throw usage(
       '--no-low-risk-pipelines does not apply to a genesis file.',
@@ -388,10 +402,14 @@ async function planInit(
   const pipeline = generateSigner()
   peopleKeys.set(pipelineId, pipeline)
   const pipelineKey = genesisKey(pipelineId, pipeline, ['propose'])
-  const founding = withExampleRollouts(
-    withDeployments(withExampleAccounts(exampleGenesisPlan(keys)), pipelineKey),
-    { nodes: places.length, stages },
-  )
+  const plan = {
+    ...exampleGenesisPlan(keys),
+    ...(coolOff !== undefined && { coolOff: parseCoolOff(coolOff) }),
+  }
+  const founding = withExampleRollouts(withDeployments(withExampleAccounts(plan), pipelineKey), {
+    nodes: places.length,
+    stages,
+  })
   return {
     founding: options.emergencies === false ? founding : withExampleEmergencies(founding),
     peopleKeys,

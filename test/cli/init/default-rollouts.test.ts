@@ -125,6 +125,9 @@ await t.test('a draft with stages gets its reporter, and unfit options are refus
   const { init, directory } = await setup(t)
   for (const [line, message] of [
     ['--example --draft founding.yaml', /Use --example or --draft, not both/],
+    ['--example --approvals 3', /do not apply to --example/],
+    ['--genesis-file x.yaml --name shop', /do not apply to --example or a genesis file/],
+    ['--genesis-file x.yaml --cool-off 1h', /does not apply to a genesis file/],
     ['--genesis-file x.yaml --stages', /does not apply to a genesis file/],
     [`${people} --stages --path /**`, /cannot go out in stages/],
   ] as const) {
@@ -136,6 +139,11 @@ await t.test('a draft with stages gets its reporter, and unfit options are refus
     stderr: /--draft has no effect/,
   })
   t.ok((await readdir(directory)).includes('reporter.key.pem'))
+})
+
+await t.test('the example takes a cool-off', async (t) => {
+  const { directory } = await found(t, '--example --cool-off 2h')
+  t.equal((await readClusterDirectory(directory)).genesis.coolOff, '2h')
 })
 
 const emergency = 'propose --emergency --reason Down --set /prod/a=2'
