@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { chmod, copyFile, mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { splitAddress } from '../../src/base/address.js'
+import { Backoff, pause } from '../../src/base/backoff.js'
 import { messageOf } from '../../src/base/errors.js'
 import { connect } from '../../src/client/api/index.js'
 import type { ClusterFile } from '../../src/tasks/provisioning/launcher/index.js'
@@ -15,12 +16,13 @@ import { checkout, otherServices, placeOf, type ExampleService } from './service
 import type { Setup } from './setup.js'
 
 type Print = (line: string) => void
+type Report = (what: string) => (thrown: unknown) => void
 
 /** Returns a function that stops the services. */
 export function runExample(file: ClusterFile, print: Print): () => Promise<void> {
   const logFile = path.join(file.directory, 'logs', 'example.log')
   const background = new Background(logFile)
-  const report = (what: string) => (thrown: unknown) => {
+  const report: Report = (what) => (thrown) => {
     if (background.signal.aborted) return
     print(`\n${what} ${messageOf(thrown)}`)
     if (existsSync(logFile)) print(`See ${path.relative(process.cwd(), logFile)}`)
@@ -35,7 +37,9 @@ export function runExample(file: ClusterFile, print: Print): () => Promise<void>
       await addService(setup, service)
     }
     if (isAdded || isUnfinished) await setFirstValues(setup, service)
-    run(setup, service, print).catch(report(`The example service ${service.id} is not running.`))
+    run(setup, service, { print, report }).catch(
+      report(`The example service ${service.id} is not running.`),
+    )
   }
   const fill = async (): Promise<void> => {
     await rm(logFile, { force: true })
@@ -67,7 +71,7 @@ function hasJoined(file: ClusterFile, { id }: ExampleService): boolean {
 async function run(
   { file, background }: Setup,
   service: ExampleService,
-  print: Print,
+  { print, report }: { readonly print: Print; readonly report: Report },
 ): Promise<void> {
   const { id, prefix, program, portOffsets, options } = service
   const app = placeOf(file, id, 'app')
@@ -81,13 +85,38 @@ async function run(
   print(`${gap}Starting the example service ${id} at ${urls.join(' and ')}. It reads ${prefix}.`)
   const exec = ['exec', '--dir', placeOf(file, id, 'cluster'), ...options]
   const replicas = urls.map(async (url, n) => {
-    const words = [...exec, '--replica', `${id}-${n + 1}`, '--health', `${url.href}health`]
+    const replica = `${id}-${n + 1}`
+    const words = [...exec, '--replica', replica, '--health', `${url.href}health`]
     const command = [process.execPath, path.basename(script), splitAddress(url.host).host, url.port]
-    const ended = new AbortController()
-    if (service === checkout) void sendCustomers(url, ended.signal)
-    await background.run([...words, '--', ...command], { cwd: app }).finally(() => ended.abort())
+    if (service === checkout) void sendCustomers(url, background.signal)
+    await keepRunning(
+      () => background.run([...words, '--', ...command], { cwd: app }),
+      background.signal,
+      report(`The example replica ${replica} has ended, and is started again.`),
+    )
   })
   await Promise.all(replicas)
+}
+
+/** A run that has lasted this long was no part of a crash loop. */
+const steadyMs = 60_000
+
+/** `exec` ends with its program, and leaves the restart to systemd or Kubernetes. This stands in for those. */
+async function keepRunning(
+  start: () => Promise<unknown>,
+  stop: AbortSignal,
+  onFirstEnd: (thrown: unknown) => void,
+): Promise<void> {
+  const backoff = new Backoff({ minMs: 1000, maxMs: 10_000, random: Math.random })
+  for (let isFirst = true; !stop.aborted; isFirst = false) {
+    const beganMs = performance.now()
+    const isLooping = (): boolean => !isFirst && performance.now() - beganMs < steadyMs
+    await start().catch((thrown: unknown) => {
+      if (!isLooping()) onFirstEnd(thrown)
+    })
+    if (!isLooping()) backoff.reset()
+    await pause(backoff.nextMs(), stop)
+  }
 }
 
 function urlAbovePage({ nodes: [first] }: ClusterFile, offset: number): URL {

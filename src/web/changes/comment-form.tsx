@@ -12,14 +12,14 @@ import type { OpenedChange } from './open-answer.js'
 import { signComment } from './sign-comment.js'
 import { useSignatory, useSignatoryText } from './signatory.js'
 
-/** Drafts by change and path, kept while the page is open, because people look things up while writing. */
+/** Drafts by person, change and path, kept while the page is open, because people look things up while writing. */
 const unsent = new Map<string, string>()
 
-const draftKey = ({ changeId }: ChangeView, path: string | undefined): string =>
-  `${changeId} ${path ?? ''}`
+const draftKey = ({ person }: Signer, { changeId }: ChangeView, path: string | undefined): string =>
+  `${person} ${changeId} ${path ?? ''}`
 
-export const hasDraft = (change: ChangeView, path: string): boolean =>
-  unsent.has(draftKey(change, path))
+export const hasDraft = (signer: Signer | null, change: ChangeView, path: string): boolean =>
+  signer !== null && unsent.has(draftKey(signer, change, path))
 
 export const commentFieldId = 'new-comment'
 
@@ -51,7 +51,7 @@ export function NewComment({ shown }: { readonly shown: OpenedChange }) {
       </p>
     )
   }
-  return <CommentForm {...{ shown, signer }} />
+  return <CommentForm key={signer.person} {...{ shown, signer }} />
 }
 
 interface FormProps {
@@ -63,7 +63,7 @@ interface FormProps {
 }
 
 export function CommentForm({ shown, signer, path, close }: FormProps) {
-  const key = draftKey(shown.change, path)
+  const key = draftKey(signer, shown.change, path)
   const field = useRef<HTMLTextAreaElement>(null)
   const [typed, setTyped] = useState(unsent.get(key) ?? '')
   const [step, setStep] = useState<'writing' | 'sending' | 'signed'>('writing')

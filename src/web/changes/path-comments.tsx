@@ -22,7 +22,7 @@ export function PathComments({
   const { change } = shown
   const signer = useSigner()
   const opener = useRef<HTMLButtonElement>(null)
-  const [isWriting, setWriting] = useState(hasDraft(change, path))
+  const [isWriting, setWriting] = useState(hasDraft(signer, change, path))
   const comments = change.comments?.filter((comment) => comment.path === path) ?? []
   const word = comments.length === 0 ? 'Comment' : 'Reply'
   return (
@@ -46,6 +46,7 @@ export function PathComments({
           ))}
           {isWriting && signer !== null && (
             <CommentForm
+              key={signer.person}
               {...{ shown, signer, path }}
               close={() => {
                 setWriting(false)

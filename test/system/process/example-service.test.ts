@@ -84,7 +84,7 @@ await t.test(
 const onLinux = { skip: process.platform !== 'linux' && 'needs /proc' }
 
 await t.test(
-  'it runs without bubblewrap, and a killed start leaves no process',
+  'it runs without bubblewrap, outlives a bad value, and a killed start leaves no process',
   onLinux,
   async (t) => {
     const { cwd, countersign, start, processes, review, waiting, answer } = await example(t)
@@ -100,6 +100,23 @@ await t.test(
     t.match(await review(id, /isolat|bubblewrap/), /not tried/i)
     for (const person of ['bob', 'carol']) await countersign('approve', id, '--as', person, '--yes')
     await until(async () => (await answer()).includes('retried 3 times'))
+
+    const misspelt = ['--set=/prod/chekout/flags/gifts=false', '--title=Gifts', '--yes']
+    t.match(
+      await countersign('propose', '--as=alice', ...misspelt),
+      /no service reads this[^]*Did you mean \/prod\/checkout\/\?/,
+    )
+
+    // No trial stops this value, and no rule stages it, so it ends both replicas.
+    for (const currency of ['EURO', 'CHF']) {
+      const set = `--set=/prod/checkout/currency=${currency}`
+      const printed = await countersign('propose', '--as=alice', set, '--title=Charge', '--yes')
+      const [, changeId = ''] = /^change (\w+)/m.exec(printed) ?? []
+      for (const person of ['bob', 'carol'])
+        await countersign('approve', changeId, '--as', person, '--yes')
+      await started.printed('checkout-1 has ended, and is started again')
+    }
+    await until(async () => (await answer()).includes('Prices are in CHF'))
     t.not(processes().length, 0)
     started.child.kill('SIGKILL')
     await until(() => processes().length === 0)
