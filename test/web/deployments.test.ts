@@ -5,6 +5,7 @@ import { deploymentPath, deploymentValue } from '../../src/domain/deployments/in
 import { sha256Hex } from '../../src/core/signing/index.js'
 import { breakGlass, emergency } from '../support/state-machine/emergencies.js'
 import { json, minute } from '../support/state-machine/harness.js'
+import { resize } from './browser.js'
 import { checkEveryScreen } from './every-screen.js'
 import { busyHarness } from './many-changes.js'
 import { looksRight, shows } from './lists.js'
@@ -46,6 +47,18 @@ await t.test(
       /revoked\s+\d+ min ago by dave, bob, erin/,
     ])
     await looksRight(t, page, 'deployments')
+    // At this width, the name of an artifact does not fit into its column of the history.
+    await resize(page, 1000)
+    const linesOfVersions = `[...document.querySelectorAll('.changes-title a:has(wbr)')].map((link) => {
+      const range = new Range()
+      range.selectNode(link.lastChild)
+      return range.getClientRects().length
+    })`
+    t.same(
+      new Set(await page.evaluate<number[]>(linesOfVersions)),
+      new Set([1]),
+      'no version breaks',
+    )
 
     node.receipts.set(good.changeId, Buffer.from('{"the":"receipt"}'))
     const [download] = await Promise.all([

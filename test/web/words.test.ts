@@ -1,6 +1,7 @@
 /** What the page says in words, without a browser. */
 import t from 'tap'
 import { figure, summaryOf, withGaps } from '../../src/web/parts/signal-series.js'
+import { dueText } from '../../src/web/parts/moments.js'
 import { leafSentence } from '../../src/web/audit-log/leaf-sentence.js'
 import { badChange, watchedHarness } from '../support/state-machine/watched-changes.js'
 import { second } from '../support/state-machine/harness.js'
@@ -47,5 +48,14 @@ await t.test('a line is not drawn through a time without samples', (t) => {
     times: [0, 10, 20, 30, 100],
     values: [1, 2, 3, null, 4],
   })
+  t.end()
+})
+
+await t.test('what the nodes still wait for is never said to be past', (t) => {
+  const soon = 'in under a minute'
+  t.strictSame(
+    [-90, 0, 3, 59, 120].map((seconds) => dueText(seconds * second, 0)),
+    [soon, soon, soon, soon, 'in 2 min'],
+  )
   t.end()
 })

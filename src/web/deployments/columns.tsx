@@ -1,5 +1,5 @@
 /** The columns that the lists of deployments share. */
-import type { ComponentChildren } from 'preact'
+import { Fragment, type ComponentChildren } from 'preact'
 import { shortCommit, shortDigest } from '../../domain/deployments/index.js'
 import {
   emergencyText,
@@ -33,12 +33,26 @@ export const timeColumn: Column<Pick<MarkedDeployment, 'at'>> = {
   of: ({ at }) => <Age ms={at} />,
 }
 
+/** A line breaks after a slash, and so not within the version. */
+function Artifact({ of }: { readonly of: string }) {
+  return escapeLine(of)
+    .split(/(?<=\/)/)
+    .map((part, at) => (
+      <Fragment key={at}>
+        {at > 0 && <wbr />}
+        {part}
+      </Fragment>
+    ))
+}
+
 export const artifactColumn: Column<MarkedDeployment> = {
   title: 'Artifact',
   of: ({ changeId, artifact, digest, source: { commit, repository } }) => (
     <div>
       <span class="changes-title">
-        <a href={linkTo(['changes', changeId])}>{escapeLine(artifact)}</a>
+        <a href={linkTo(['changes', changeId])}>
+          <Artifact of={artifact} />
+        </a>
       </span>
       <span class="changes-facts">
         <code title={digest}>{shortDigest(digest)}</code>{' '}

@@ -8,7 +8,7 @@ import { keyLink } from '../keys/key-link.js'
 import { Empty } from '../parts/answered.js'
 import { Badge, Id } from '../parts/badge.js'
 import { Notice, Panel } from '../parts/layout.js'
-import { Age, useNow } from '../parts/time.js'
+import { Age, Upcoming, useNow } from '../parts/time.js'
 import { linkTo } from '../routes.js'
 import { useStandingList } from '../standing/standing-list.js'
 
@@ -134,8 +134,8 @@ function NewKey({
       {state !== 'pending' ? (
         <>
           is in its cool-off, which ends{' '}
-          {countsFrom === undefined ? 'later' : <Age ms={countsFrom} />}. It can approve changes
-          that are proposed after that.
+          {countsFrom === undefined ? 'later' : <Upcoming ms={countsFrom} />}. It can approve
+          changes that are proposed after that.
         </>
       ) : isOpen ? (
         <>

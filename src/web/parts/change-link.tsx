@@ -9,14 +9,22 @@ import { UserText } from './user-text.js'
 const titleLengthMax = 60
 
 /** `id` may be the start of one. It stays an id if the change cannot be read, or if several ids begin so. */
-export function ChangeLink({ id }: { readonly id: string }) {
-  const [known, setKnown] = useState<{ readonly id: string; readonly title: string }>()
+export function ChangeLink({
+  id,
+  title,
+}: {
+  readonly id: string
+  readonly title?: string | undefined
+}) {
+  const [read, setRead] = useState<{ readonly id: string; readonly title: string }>()
   useEffect(() => {
+    if (title !== undefined) return
     void fetchJson<ChangesView>(routeWith('/changes', { id, limit: 2 })).then((answer) => {
       const [only, other] = answer.kind === 'ready' ? answer.value.changes : []
-      if (only?.changeId.startsWith(id) && !other) setKnown({ id, title: only.title })
+      if (only?.changeId.startsWith(id) && !other) setRead({ id, title: only.title })
     })
-  }, [id])
+  }, [id, title])
+  const known = title === undefined ? read : { id, title }
   const href = linkTo(['changes', id])
   if (known?.id !== id) return <Id of={id} to={href} />
   const letters = Array.from(known.title)

@@ -47,3 +47,7 @@ export function ageText(ms: number, nowMs: number): string {
   const span = `${Math.floor(apart / unit)} ${name}`
   return ms > nowMs ? `in ${span}` : `${span} ago`
 }
+
+/** Like {@link ageText}, for a moment that is known to be still to come. */
+export const dueText = (ms: number, nowMs: number): string =>
+  ms - nowMs < minute ? 'in under a minute' : ageText(ms, nowMs)

@@ -22,7 +22,11 @@ export function AdvicePhrases({ of }: { readonly of: readonly Phrase[] }) {
     <p key={at}>
       {renderPhrase(line, (mark) => mark).map((part) => {
         if (typeof part === 'string') return <Advice of={part} />
-        return part.as === 'change' ? <ChangeLink id={part.id} /> : renderMark(part)
+        return part.as === 'change' ? (
+          <ChangeLink id={part.id} title={part.title} />
+        ) : (
+          renderMark(part)
+        )
       })}
     </p>
   ))

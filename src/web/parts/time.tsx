@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import { createState } from '../state.js'
-import { ageText, clockText, dayText, momentText, secondsText } from './moments.js'
+import { ageText, clockText, dayText, dueText, momentText, secondsText } from './moments.js'
 
 const ticks = createState(0)
 if (typeof document !== 'undefined') setInterval(() => ticks.set(ticks.get() + 1), 5000)
@@ -25,9 +25,14 @@ export function useBeat(everyMs: number | null): number {
   return beat
 }
 
-/** Shows `5 min ago` or `in 3 h`, and keeps it current. The tooltip has the exact time. */
+/** Shows `5 min ago` or `in 3 h`, and keeps it current. A tap or the tooltip gives the exact time. */
 export function Age({ ms }: { readonly ms: number }) {
   return <Moment ms={ms} text={useNow((nowMs) => ageText(ms, nowMs))} />
+}
+
+/** Like `Age`, for what the nodes still wait for. Their clock lags a little, so it is never said to be past. */
+export function Upcoming({ ms }: { readonly ms: number }) {
+  return <Moment ms={ms} text={useNow((nowMs) => dueText(ms, nowMs))} />
 }
 
 /** Shows a time of day: `09:39:07` for today, or `09:39` if `isShort`. Other days look like `3 Mar, 09:39`. */
@@ -40,10 +45,16 @@ export function Time({ ms, isShort = false }: { readonly ms: number; readonly is
 }
 
 function Moment({ ms, text }: { readonly ms: number; readonly text: string }) {
+  const [isExact, setExact] = useState(false)
   if (ms === 0) return <span class="quiet">not set yet</span>
+  // A phone shows no tooltip. Within a control, the tap is meant for that.
+  const toggle = ({ target }: MouseEvent): void => {
+    if (target instanceof Element && target.closest('a, button, summary') === null)
+      setExact(!isExact)
+  }
   return (
-    <time dateTime={new Date(ms).toISOString()} title={momentText(ms)}>
-      {text}
+    <time dateTime={new Date(ms).toISOString()} title={momentText(ms)} onClick={toggle}>
+      {isExact ? momentText(ms) : text}
     </time>
   )
 }

@@ -4,7 +4,7 @@ import { keyKindText } from '../../domain/wording/documents/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Badge } from '../parts/badge.js'
 import { capitalised } from '../parts/phrases.js'
-import { Age } from '../parts/time.js'
+import { Upcoming } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import type { Directory, Member, MemberKey } from './directory.js'
@@ -113,7 +113,7 @@ export function KeyState({ of: { state, countsFrom } }: { readonly of: MemberKey
           cooling off
           {countsFrom !== undefined && (
             <>
-              , can approve <Age ms={countsFrom} />
+              , can approve <Upcoming ms={countsFrom} />
             </>
           )}
         </Badge>

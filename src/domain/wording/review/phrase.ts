@@ -9,7 +9,8 @@ export type Phrase = string | Mark | readonly Phrase[]
 export type Mark =
   /** `name` is text that a user chose, which may run from right to left. */
   | { readonly as: 'code' | 'name' | 'ticket' | 'warning'; readonly text: string }
-  | { readonly as: 'change'; readonly text: string; readonly id: string }
+  /** `title` is set if the text has the title beside the id. It is not escaped. */
+  | { readonly as: 'change'; readonly text: string; readonly id: string; readonly title?: string }
   | { readonly as: 'time' | 'age'; readonly text: string; readonly ms: number }
 
 /** Builds a phrase from a template literal. */

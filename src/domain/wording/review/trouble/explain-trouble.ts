@@ -1,4 +1,5 @@
 /** Says which service is unwell, what changed there, what the nodes did, and what a person can do. */
+import { shortId } from '../../../../base/short-id.js'
 import { counted, truncate } from '../../../../base/wording.js'
 import type { ServiceList } from '../../../queries/index.js'
 import { escapeJson, escapeLine } from '../escape.js'
@@ -133,7 +134,7 @@ function changeLine(
   const { changeId, title, author, activation } = change
   const when = activation === undefined ? '' : phrase`, ${ageMark(activation.at, nowMs)}`
   const what = differenceOf(events.find((event) => event.changeId === changeId))
-  return phrase`${changeMark(changeId)} ${quoted(title)} by ${escapeLine(author)}${when}${what}${reachText(adoption)}`
+  return phrase`${titledMark(changeId, title)} by ${escapeLine(author)}${when}${what}${reachText(adoption)}`
 }
 
 function reachText(adoption: ChangeFacts['adoption']): string {
@@ -163,12 +164,17 @@ function laterLine(event: RecentEvent, nowMs: number): Phrase {
   const { changeId, title, kind, isEnd = false, by, at } = event
   const undone = isEnd ? 'ended' : 'was rolled back'
   const what = kind === 'rollback' ? undone : `by ${by.map(escapeLine).join(', ')}`
-  return phrase`Then ${changeMark(changeId)} ${quoted(title)} ${what}, ${ageMark(at, nowMs)}`
+  return phrase`Then ${titledMark(changeId, title)} ${what}, ${ageMark(at, nowMs)}`
 }
 
 function differenceOf(event: RecentEvent | undefined): Phrase {
   const { difference = '' } = event ?? {}
   return difference === '' ? '' : phrase`: ${{ as: 'code', text: escapeJson(difference) }}`
+}
+
+/** One mark, because the page names a change by its title in place of its id. */
+function titledMark(id: string, title: string): Mark {
+  return { as: 'change', text: `${shortId(id)} ${quotedText(title)}`, id, title }
 }
 
 const quoted = (text: string): Mark => ({ as: 'name', text: quotedText(text) })
