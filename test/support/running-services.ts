@@ -1,5 +1,5 @@
 /** A real cluster with joined services in two environments, and their units. The manual's screenshot shows it too. */
-import { writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { foundCluster } from '../../cluster/demos/day/team.js'
 import type { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js'
@@ -41,6 +41,10 @@ export class RunningServices {
   readonly faults = new Map<string, string>()
   /** A unit fails its health check while one of its settings has the value that this map gives for its name. */
   readonly broken = new Map<string, string>()
+  /** While it has any, a unit logs in with its `DB_PASSWORD` at each health check, and fails unless that is among them. */
+  readonly acceptedPasswords = new Set<string>()
+  /** The password with which each unit has tried that last. */
+  readonly usedPasswords = new Map<string, string>()
   readonly #units: Awaited<ReturnType<typeof openConfig>>[] = []
 
   private constructor(harness: ProcessCluster) {
@@ -171,6 +175,7 @@ export class RunningServices {
   async #start(name: Name, number: number, validate?: ConfigOptions['validate']): Promise<void> {
     const unit = `${name}-${number}`
     let valueOf = (_setting: string): unknown => undefined
+    let readPassword = (): Promise<string> => Promise.resolve(password)
     const config = await openConfig({
       cluster: this.#pathOf(name),
       prefix: folders[name],
@@ -179,14 +184,20 @@ export class RunningServices {
       cacheDir: this.#pathOf(unit),
       startWithinMs: 60_000,
       report: { keyFile: path.join(this.#pathOf(name), 'people', `${name}.key.pem`) },
-      health: () => {
+      identity: await readFile(path.join(this.#pathOf(name), 'sealed', `${name}.identity`), 'utf8'),
+      health: async () => {
         if (this.faults.has(unit)) throw new Error(this.faults.get(unit))
         for (const [setting, value] of this.broken)
           if (String(valueOf(setting)) === value) throw new Error(`${setting} does not work`)
+        if (this.acceptedPasswords.size === 0) return
+        const used = await readPassword()
+        this.usedPasswords.set(unit, used)
+        if (!this.acceptedPasswords.has(used)) throw new Error('the database refuses the login')
       },
       ...(validate && { validate }),
     })
     valueOf = (setting) => new Map(config.list()).get(setting)
+    readPassword = () => config.secret('DB_PASSWORD')
     config.on('problem', () => undefined)
     this.#units.push(config)
   }

@@ -1,12 +1,15 @@
-/** The overview of three real nodes, while a service is healthy and while it is not. */
+/** The page of three real nodes, while a service is healthy and while it is not. */
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { run } from '../../cluster/testing/outages/shop-cluster.js'
-import { RunningServices } from '../support/running-services.js'
-import { resize, visit } from './browser.js'
+import { usualBake, usualReports } from '../../src/tasks/provisioning/default-rollouts.js'
+import { password, RunningServices } from '../support/running-services.js'
+import { picture, resize, visit } from './browser.js'
+import { openChange } from './changes-steps.js'
 import { checkEveryScreen } from './every-screen.js'
 import { button, go } from './routine-harness.js'
 import { keyActive, openKey } from './signing-harness.js'
+import { rotateSecret } from './values-steps.js'
 
 const services = await RunningServices.open()
 t.teardown(() => services.close())
@@ -42,6 +45,16 @@ await t.test('without a key, it says what fails and who can act', async (t) => {
   await card.getByRole('heading', { name: 'shop in prod is failing: 1 of 3 replicas' }).waitFor()
   t.match(await card.innerText(), /POOL_SIZE does not work[^]*Enlarge the pool.* by alice.*10.*90/)
   t.match(await card.innerText(), /Who can: alice, bob, carol, dave[^]*Open your key/)
+  const changed = await card.locator('[data-section="changed"]').innerText()
+  t.equal(changed.match(/Enlarge the pool/g)?.length, 1)
+  const time = card.locator('[data-section="changed"] time').first()
+  await time.click()
+  t.match(
+    await time.innerText(),
+    /^\d+ \w+ \d{4}, \d\d:\d\d:\d\d UTC/,
+    'a tap gives the exact time',
+  )
+  await picture(page, 'overview-exact-time')
 })
 
 await t.test('the first screen of a phone has the steps of status, and they work', async (t) => {
@@ -78,6 +91,51 @@ await t.test('the first screen of a phone has the steps of status, and they work
   await step('Roll back').click()
   await button(page, 'Sign and roll back').click()
   await page.getByText('This change is rolled back.').waitFor()
+  await services.untilShopIs('healthy')
+})
+
+await t.test('a rotation in stages asks to revoke only once all replicas have it', async (t) => {
+  const [at, next] = ['/prod/shop/DB_PASSWORD', 'Zx9q2LxT7wRz4KpC']
+  const rule = {
+    id: 'password',
+    paths: [at],
+    stages: [
+      { labels: [{ name: 'region', value: 'eu' }], bake: '2s' },
+      { share: 100, bake: '2s' },
+    ],
+    bake: { ...usualBake, reports: usualReports },
+    rollback: { plan: 'inverse', by: [{ count: 1, group: 'operators' }] },
+  }
+  await harness.carry('Stages', { '/sys/policies/password': { format: 1, rules: [rule] } })
+  const used = () => [1, 2, 3].map((number) => services.usedPasswords.get(`shop-${number}`))
+  const untilUsed = (...wanted: readonly string[]) =>
+    harness.until(
+      `the replicas to use ${wanted.join()}`,
+      () => Promise.resolve(used()),
+      (now) => now.join() === wanted.join(),
+      60_000,
+    )
+  // The database does not know the new password yet, which keeps the rollout in its first stage.
+  services.acceptedPasswords.add(password)
+  const rotation = await rotateSecret(page, at, next)
+  for (const person of ['bob', 'carol']) await run(harness, 'approve', rotation, `--as=${person}`)
+  await openChange(page, rotation)
+  await untilUsed(next, password, password)
+  await page.getByRole('row', { name: /shop-1.*the database refuses the login/ }).waitFor()
+  await page.getByText('Not all replicas have it yet').waitFor()
+  const revoke = page.getByText('revoke it now')
+  t.equal(await revoke.count(), 0)
+  const rollBack = button(page, 'Roll back')
+  await rollBack.waitFor()
+  await checkEveryScreen(t, page, 'rotation-held')
+
+  services.acceptedPasswords.add(next)
+  await revoke.waitFor()
+  await untilUsed(next, next, next)
+  await t.resolves(rollBack.waitFor({ state: 'detached' }), 'nobody alone brings the old one back')
+  t.notMatch(await page.content(), new RegExp(`${password}|${next}`))
+  await checkEveryScreen(t, page, 'rotation-done')
+  services.acceptedPasswords.delete(password)
   await services.untilShopIs('healthy')
 })
 
