@@ -187,7 +187,8 @@ function remarkOn(text: string): string | undefined {
   const value = /^[-+]?[._]*\d[\d._]*(e[-+]?\d+)?$|^0[xob][\da-f_]+$/i.test(text)
     ? Number(text.replaceAll('_', ''))
     : NaN
-  if (Math.abs(value) > Number.MAX_SAFE_INTEGER)
+  const isRounded = /^-?(0|[1-9]\d*)\.\d+$/.test(text) && numberIn(text) === undefined
+  if (isRounded || Math.abs(value) > Number.MAX_SAFE_INTEGER)
     return `${text} is kept as a string, because a number would lose digits.`
   return Number.isNaN(value)
     ? undefined

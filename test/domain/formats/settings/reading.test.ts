@@ -161,6 +161,8 @@ void t.test('a string that looks like another type gets a remark', (t) => {
   }
   t.match(remarks('A=False'), /False is a string here/)
   t.match(remarks('A=0.75', '1.0'), /0\.75 stays a string.*For a number.*--set/)
+  for (const digits of ['12345678901234567890', '0.12345678901234567891'])
+    t.match(remarks(`A=${digits}`), /kept as a string, because a number would lose digits\.$/)
   t.equal(remarks('A=true', 'yes'), '')
   t.match(remarks('A=true', 'auto'), /true stays a string.*For a boolean/)
   t.equal(remarks('A=0.75') + remarks('A=true') + remarks('A=b', 'c'), '')

@@ -78,7 +78,11 @@ function whyClosed(
   if (targets === null) {
     // A service with a key of its own, as in a KMS, takes the ciphertext from the library or from a template.
     if (mode?.kind !== 'environment') return undefined
-    return { path, why: `${path} is sealed with an external key.`, advice: 'Seal it with --seal.' }
+    return {
+      path,
+      why: `${path} is sealed with an external key.`,
+      advice: 'Seal it for the service instead.',
+    }
   }
   const own = [person, mode?.service].flatMap((name) => services.get(name ?? '') ?? [])
   // The name does not matter: the old and the new name of a service share one identity.
@@ -96,6 +100,6 @@ function whyClosed(
         ? 'Use a path that it does not read.'
         : isStored
           ? 'Seal it again with `countersign sealed reseal` before its replicas restart.'
-          : 'Name every service that reads the path with --for, or use a path that it does not read.',
+          : 'Seal it for every service that reads the path, or use a path that it does not read.',
   }
 }
