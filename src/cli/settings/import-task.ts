@@ -111,6 +111,7 @@ export async function readTask(
     isAgreed: session.options.yes === true,
     notSecret,
     title: options.title ?? titleOf(place),
+    isDefaultTitle: options.title === undefined,
     requestedBy: asked.requestedBy,
     ...(reason !== '' && { reason }),
   }
@@ -132,8 +133,8 @@ function jobLines({ source: { repository, commit }, started }: CiRun): readonly 
   return [from === '' ? [] : `Imported from ${from}`, started ?? []].flat()
 }
 
-/** Leaves room for " (12 of 345)". */
-const titleBytesMax = limits.titleBytesMax - 20
+/** Leaves room for " and delete 2,500 values (12 of 345)". */
+const titleBytesMax = limits.titleBytesMax - 44
 
 /** A long place loses its start, because its end says most. */
 function titleOf(place: string): string {

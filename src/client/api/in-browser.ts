@@ -24,7 +24,13 @@ export {
   requestOfInverse,
   requestOfUndoneRollback,
 } from './proposals/inverse.js'
-export { earlierTierOf, requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
+export {
+  earlierTierOf,
+  requestOf,
+  titleOf,
+  titleOfEdits,
+  type ProposalRequest,
+} from './proposals/request.js'
 export { findSecretTexts, secretTextsMessage, type WrittenTexts } from './proposals/secret-texts.js'
 export { composeReadClaim, lifeMs as readTokenLifeMs } from './read-token.js'
 export {

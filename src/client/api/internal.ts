@@ -32,7 +32,7 @@ export {
 export { warnOfOtherVersions } from './proposals/other-versions.js'
 export { Reasons } from './proposals/reasons.js'
 export { rebaseLayouts } from './proposals/rebase-layouts.js'
-export { earlierTierOf, signedReason } from './proposals/request.js'
+export { earlierTierOf, signedReason, withDeletions } from './proposals/request.js'
 export {
   findSecretTexts,
   secretTextsFailure,

@@ -62,6 +62,7 @@ export function taskOfPullRequest(task: ImportTask, pull: PullRequest, title?: s
     terms: {
       ...task.terms,
       title: title ?? titleOf({ reason: `#${pull.number} ${about}` }) ?? task.terms.title,
+      isDefaultTitle: false,
       reason,
       perChange: limits.largeOpsMax,
     },

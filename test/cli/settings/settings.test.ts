@@ -89,7 +89,9 @@ await t.test('drift names what differs, and who has it', async (t) => {
   const kept = await cli('import other --below /prod --as alice --dry-run')
   t.match(kept.json.result, { differences: { length: 2 } }, 'nothing is deleted unasked')
   const pruned = await cli('import other --below /prod --as alice --yes --prune')
-  await approve((pruned.json.result['changes'] as { changeId: string }[])[0]?.changeId)
+  const changeId = (pruned.json.result['changes'] as { changeId: string }[])[0]?.changeId ?? ''
+  t.match((await client.getChange(changeId)).value.title, /^Import other and delete \d+ values?$/)
+  await approve(changeId)
   t.equal((await cli('drift other --below /prod')).exit, 0)
 })
 

@@ -1,6 +1,7 @@
 /** A change as its author describes it, before anything is read from the cluster. */
 import {
   epochPath,
+  isLayoutPath,
   limits,
   replacedAt,
   type Hex16,
@@ -12,6 +13,7 @@ import {
 import { definedFields } from '../../../base/defined-fields.js'
 import { promotedIn } from '../../../base/stored-marks.js'
 import { badInput } from '../../../base/failures.js'
+import { counted, firstFew } from '../../../base/wording.js'
 import { falseAlarmsIn, withFalseAlarms, withoutFalseAlarms } from '../../../domain/risk/index.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 import type { ChangeView } from '../../../domain/queries/index.js'
@@ -122,9 +124,23 @@ export function titleOf(request: Pick<ProposalRequest, 'title' | 'reason'>): str
 
 const { titleBytesMax } = limits
 
+type Write = Pick<Op, 'action' | 'path'>
+
+/** A layout only says how a file is written, so no title counts it as a value. */
+const valuesOf = <One extends Write>(ops: readonly One[], action: Op['action']): readonly One[] =>
+  ops.filter((op) => op.action === action && !isLayoutPath(op.path))
+
+/** Deletions come first, so that a title which is cut still has them. */
+function titleOfBoth(deleted: string, verb: 'Set' | 'Update', written: string, end = ''): string {
+  const others = written === '' ? '' : `, and ${verb.toLowerCase()} ${written}`
+  const start = deleted === '' ? `${verb} ${written}` : `Delete ${deleted}${others}`
+  return titleOf({ reason: start + end }) ?? ''
+}
+
 /** The default title of the use of a standing approval. */
 export function titleOfWrites(ops: readonly (Op | ProposedOp)[]): string {
-  const writes = ops.map((op) => {
+  const writes = ops.flatMap((op) => {
+    if (op.action === 'delete') return []
     if (!('value' in op)) return op.path
     const text =
       typeof op.value === 'object'
@@ -132,7 +148,34 @@ export function titleOfWrites(ops: readonly (Op | ProposedOp)[]): string {
         : canonicalText(op.value).replace(/^"([\w.:/@-]+)"$/, '$1')
     return text === undefined ? op.path : `${op.path} to ${text}`
   })
-  return titleOf({ reason: `Set ${writes.join(', ')}` }) ?? ''
+  const deleted = ops.flatMap(({ action, path }) => (action === 'delete' ? path : []))
+  return titleOfBoth(deleted.join(', '), 'Set', writes.join(', '))
+}
+
+const namedMax = 3
+
+/** The default title of edited values. It names them after the folder that has them all, and quotes none. */
+export function titleOfEdits(ops: readonly Write[]): string {
+  const [deleted, written] = [valuesOf(ops, 'delete'), valuesOf(ops, 'put')]
+  const values = [...deleted, ...written]
+  const folder = commonFolderOf(values.length > 0 ? values : ops)
+  if (values.length === 0) return titleOfBoth('', 'Update', 'the order and quotes', ` in ${folder}`)
+  const namesOf = (some: readonly Write[]): string =>
+    firstFew(some, namedMax, ({ path }) => path.slice(folder.length))
+  return titleOfBoth(namesOf(deleted), 'Update', namesOf(written), ` in ${folder}`)
+}
+
+function commonFolderOf(ops: readonly Write[]): string {
+  let folder = ops[0]?.path.replace(/[^/]*$/, '') ?? '/'
+  while (folder.length > 1 && ops.some(({ path }) => !path.startsWith(folder)))
+    folder = folder.replace(/[^/]*\/$/, '')
+  return folder
+}
+
+/** Adds to a default title that names no values, such as that of an import, how many are deleted. */
+export function withDeletions(title: string, ops: readonly Write[]): string {
+  const { length } = valuesOf(ops, 'delete')
+  return length === 0 ? title : `${title} and delete ${counted(length, 'value')}`
 }
 
 /** Turns an existing revision into a request, as the starting point for a next revision or a similar change. */

@@ -8,6 +8,7 @@ import {
   type CountersignClient,
   type Preview,
 } from '../../../client/api/index.js'
+import { withDeletions } from '../../../client/api/internal.js'
 import type { PlainWrite } from '../../../domain/risk/index.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { DiffView } from '../../../domain/queries/index.js'
@@ -66,6 +67,7 @@ export async function prepareChanges(
   batches: readonly (readonly DiffView[])[],
   {
     title,
+    isDefaultTitle = false,
     most,
     reason,
     notSecret = [],
@@ -106,7 +108,7 @@ export async function prepareChanges(
     const why = [...retried, reason ?? [], notes, marks].flat().join('\n')
     const request = {
       ops,
-      title: `${title}${place}`,
+      title: `${isDefaultTitle ? withDeletions(title, ops) : title}${place}`,
       asserts: [],
       dependsOn: [],
       ...termsOf(

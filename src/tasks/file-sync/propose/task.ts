@@ -6,6 +6,8 @@ import type { ImportRequest } from '../plan/plan-import.js'
 /** How the differences are proposed. */
 export interface ImportTerms {
   readonly title: string
+  /** True if nobody has chosen the title. Each change then adds what it deletes. */
+  readonly isDefaultTitle?: boolean
   readonly reason?: string
   readonly ticket?: string
   readonly model?: string
