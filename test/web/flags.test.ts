@@ -147,8 +147,10 @@ await t.test('lists of values and services say who gets what', async (t) => {
   await checkOnPhone(t, page, 'flag-values')
   await go(page, '/services')
   await page.getByText(`flags/checkout (${words})`).waitFor()
-  await go(page, '/services/shop?show=differences')
-  await page.getByRole('table', { name: 'How prod differs' }).getByText(words).waitFor()
+  await go(page, '/services/shop?show=values')
+  await page.getByRole('button', { name: 'Edit flags/checkout in prod' }).getByText(words).click()
+  await button(page, 'Edit as JSON').waitFor()
+  await checkOnPhone(t, page, 'flag-in-table')
 })
 
 await t.test('the form refuses a malformed flag', async (t) => {

@@ -104,9 +104,9 @@ await t.test('the keyboard leads to a service and its units', async (t) => {
 
 await t.test('its differences have both values, and lead to their promotion', async (t) => {
   await link('3 differ from staging; 1 secret not compared').click()
-  await shows(main, 'How prod differs from staging')
-  t.same(await rowOf('POOL_SIZE').getByRole('cell').allInnerTexts(), ['10', '20'])
-  t.match(await main.innerText(), '1 secret not compared')
+  await shows(main, 'Only differences 3')
+  t.same(await rowOf('POOL_SIZE').locator('td code').allInnerTexts(), ['10', '20'])
+  t.equal(await main.getByRole('rowheader').count(), 3)
   t.equal(await link('Promote to prod …').getAttribute('href'), '#/promote?from=%2Fprod%2Fshop%2F')
   await checkEveryScreen(t, page, 'service-differences')
 })
@@ -170,6 +170,13 @@ await t.test('replicas that do not read a shared prefix yet need a restart', asy
   await shows(inProduction('mail'), /behind.*both replicas need a restart to read \/prod\/shared\//)
   t.same(await main.getByRole('rowheader').allInnerTexts(), ['shop', 'mail', 'search'])
   await checkEveryScreen(t, page, 'services-restart')
+})
+
+await t.test('a shared value is in the table, and leads to its own page', async (t) => {
+  await services.harness.carry('A sender', { '/prod/shared/SENDER': 'shop@example.com' })
+  await go(page, '/services/mail?show=values')
+  await rowOf('SENDER').getByRole('link', { name: 'shared' }).click()
+  await t.resolves(title('/prod/shared/SENDER').waitFor())
 })
 
 await t.test('an unknown name says what may have happened', async (t) => {

@@ -4,6 +4,7 @@ import type { Composed } from '../../client/api/in-browser.js'
 import { envelopeToJson, pae, toBase64, type Json } from '../../core/signing/index.js'
 import { failureOf, postJson, type Settled } from '../http.js'
 import { createState } from '../state.js'
+import { forgetDrafts } from '../values/kept-drafts.js'
 import { signWithPasskey, type Passkey } from './passkey.js'
 
 export type Signer = Holder & (BrowserKey | AuthenticatorKey)
@@ -62,6 +63,7 @@ export async function forgetSigner(): Promise<void> {
   const isStored =
     stored !== undefined && stored.keyId === signer?.keyId && signer.isExample !== true
   if (isStored) await write('remove', (store) => store.delete('signer'))
+  forgetDrafts()
   state.set(isStored ? null : (stored ?? null))
 }
 

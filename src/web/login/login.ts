@@ -6,6 +6,7 @@ import { fetchJson, postJson, type Failure } from '../http.js'
 import { useBeat } from '../parts/time.js'
 import { createState } from '../state.js'
 import { useLive } from '../store.js'
+import { forgetDrafts } from '../values/kept-drafts.js'
 
 export interface Login extends LoginAnswer {
   /** Why the last attempt has failed. */
@@ -85,6 +86,7 @@ export function keptIdToken(keyNonce: string): string | undefined {
 
 /** Reloads the page, so that nothing that was read stays in it. */
 export async function logOut(): Promise<void> {
+  forgetDrafts()
   const answer = await fetchJson('/login', { method: 'DELETE' })
   if (answer.kind === 'failed') login.set({ ...login.get(), failure: answer.failure })
   else location.reload()

@@ -29,7 +29,7 @@ export function CellFacts({ service, cell, isBrief = false }: Props) {
           {lines.map((line, at) => (
             <dd key={at}>
               {label === 'settings' ? (
-                <a href={serviceLink(service.name, { show: 'differences' })}>
+                <a href={serviceLink(service.name, { show: 'values', only: 'differences' })}>
                   <Words of={line} />
                 </a>
               ) : (

@@ -11,8 +11,8 @@ import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
 import { nodeClient } from '../node-client.js'
 import { useRefreshed } from '../settled.js'
+import { settingsMax } from './read-settings.js'
 
-const settingsMax = 2000
 const linesAtOnce = 500
 
 export function Files({ cell: { folder, running } }: { readonly cell: ServiceCell }) {

@@ -7,6 +7,7 @@ import { useSigner } from '../keys/signer.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo, type QueryValues } from '../routes.js'
 import { createState } from '../state.js'
+import { takesFiles } from '../values/paste/paste-link.js'
 import { holdsPath, readsPath } from './select.js'
 
 export const serviceLink = (name: string, query?: QueryValues): string =>
@@ -60,6 +61,20 @@ export function ToService({
       {children}
     </a>
   )
+}
+
+export function EditLink({ service }: { readonly service: string }) {
+  return (
+    <a class="button" href={serviceLink(service, { show: 'values' })}>
+      Edit values
+    </a>
+  )
+}
+
+/** Returns the name of a service whose table has the values of this folder. */
+export function useOwnerOf(folder: string): string | undefined {
+  return useServicesWith((cell) => takesFiles(cell.folder) && folder.startsWith(cell.folder))[0]
+    ?.name
 }
 
 /** Names the services that read a path or folder, or the one that a document describes. */

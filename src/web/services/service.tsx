@@ -1,4 +1,4 @@
-/** One service: its environments and units, how they differ, its file and its history. */
+/** One service: its environments and units, its values, its file and its history. */
 import { useRef } from 'preact/hooks'
 import { counted } from '../../base/wording.js'
 import { environmentText, escapeLine } from '../../domain/wording/review/index.js'
@@ -7,18 +7,20 @@ import { RollbackNotice } from '../find/rollback-notice.js'
 import { keyLink } from '../keys/key-link.js'
 import { Empty, FailureNote, Loading } from '../parts/answered.js'
 import { PageHeader, Panel } from '../parts/layout.js'
+import { onDemand } from '../parts/on-demand.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
 import { FreezeNotice } from '../timeline/freezes.js'
-import { PasteLink } from '../values/paste/paste-link.js'
+import { PasteLink, takesFiles } from '../values/paste/paste-link.js'
 import { CellFacts } from './cell-facts.js'
-import { Differences } from './differences.js'
 import { Files } from './files.js'
 import { CellHealth, HealthBadge, toneOfHealth } from './health.js'
 import { History } from './history.js'
-import { serviceLink } from './links.js'
+import { EditLink, serviceLink } from './links.js'
 import { useLiveAnswer } from './live-answer.js'
 import { UnitList } from './unit-list.js'
+
+const ServiceValues = onDemand(async () => (await import('./service-values.js')).ServiceValues)
 
 interface Props {
   readonly service: ServiceDetail
@@ -27,7 +29,7 @@ interface Props {
 
 const tabs = [
   ['', 'Status'],
-  ['differences', 'Differences'],
+  ['values', 'Values'],
   ['file', 'File'],
   ['history', 'History'],
 ] as const
@@ -61,7 +63,6 @@ export function Service({ name, query }: { readonly name: string; readonly query
   const service = { ...answer.value, name }
   const [show] = tabs.find(([each]) => each === query['show']) ?? tabs[0]
   const units = cells.reduce((sum, cell) => sum + cell.units, 0)
-  const differing = cells.reduce((sum, { source }) => sum + (source?.differing ?? 0), 0)
   return (
     <>
       <PageHeader title={<UserText of={answer.value.name} />} trail={trail}>
@@ -78,8 +79,7 @@ export function Service({ name, query }: { readonly name: string; readonly query
               href={serviceLink(name, { show: each, in: query['in'] })}
               aria-current={each === show ? 'true' : undefined}
             >
-              {label}{' '}
-              {each === 'differences' && differing > 0 && <span class="count">{differing}</span>}
+              {label}
             </a>
           ))}
         </nav>
@@ -93,7 +93,7 @@ export function Service({ name, query }: { readonly name: string; readonly query
             <UnitList service={service} query={query} />
           </>
         )}
-        {show === 'differences' && <Differences service={service} />}
+        {show === 'values' && <ServiceValues service={answer.value} query={query} />}
         {(show === 'file' || show === 'history') && <OfFolder service={service} query={query} />}
       </div>
     </>
@@ -116,6 +116,7 @@ function Card({ service, cell }: { readonly service: ServiceDetail; readonly cel
           <RollbackNotice path={folder} />
           <FreezeNotice path={folder} />
           <p class="buttons">
+            {takesFiles(folder) && <EditLink service={service.name} />}
             <PasteLink folder={folder} />
           </p>
         </>

@@ -1,15 +1,21 @@
 /** Begins an edit with the value that a path has, or had. */
 import { CountersignError } from '../../base/errors.js'
 import { readCurrent } from '../../client/api/in-browser.js'
+import type { EntryView } from '../../domain/queries/index.js'
 import { nodeClient } from '../node-client.js'
 import type { Query } from '../routes.js'
 import { editOf, newEdit, putOf, withPresentReaders, type Edit } from './edits.js'
 
-export async function editAt(
+export async function editAt(path: string, query: Query = {}): Promise<Edit> {
+  return editOfEntry(path, (await readCurrent(nodeClient, [path])).entries.get(path), query)
+}
+
+/** `entry` is the latest write that the user has seen there. */
+export async function editOfEntry(
   path: string,
-  { from, json, delete: isDeletion }: Query,
+  entry: EntryView | undefined,
+  { from, json, delete: isDeletion }: Query = {},
 ): Promise<Edit> {
-  const entry = (await readCurrent(nodeClient, [path])).entries.get(path)
   const content = from === undefined ? entry?.content : await contentAt(path, Number(from))
   const edit =
     content === undefined ? { ...newEdit(path), isNew: false } : editOf(putOf(path, content))

@@ -2,7 +2,8 @@ import { escapeLine } from '../../domain/wording/review/index.js'
 import { flagValueOf, isSoundFlag, type FlagDraft } from '../flags/flag-draft.js'
 import { FlagFields } from '../flags/flag-fields.js'
 import { Field, Notice } from '../parts/layout.js'
-import { inForm, type Edit, type EditForm, type Problems } from './edits.js'
+import { inForm, isPlain, lostText, type Edit, type EditForm, type Problems } from './edits.js'
+import { PathField } from './path-field.js'
 
 const forms: readonly (readonly [form: EditForm, name: string])[] = [
   ['kept', 'Same secret'],
@@ -33,20 +34,7 @@ export function EditFields({
         {isNew ? 'New path' : <code>{escapeLine(path)}</code>}
       </legend>
       {(isNew || problems.path !== undefined) && (
-        <Field label="Path" problem={problems.path}>
-          <input
-            class="code"
-            value={path}
-            required
-            spellcheck={false}
-            autocapitalize="off"
-            placeholder="/prod/payments/timeout_ms"
-            aria-invalid={problems.path !== undefined}
-            onInput={({ currentTarget }) =>
-              change({ ...edit, isNew: true, path: currentTarget.value.trim() })
-            }
-          />
-        </Field>
+        <PathField edit={edit} problem={problems.path} change={change} />
       )}
       <div class="row" role="radiogroup" aria-label="Kind of value">
         {forms
@@ -72,7 +60,7 @@ export function EditFields({
       {edit.form === 'json' && flag !== undefined ? (
         <Flag {...props} draft={flag} />
       ) : (
-        (edit.form === 'json' || edit.form === 'text') && <PlainValue {...props} />
+        isPlain(edit) && <PlainValue {...props} />
       )}
       {edit.form === 'secret' && <Secret {...props} />}
     </fieldset>
@@ -99,7 +87,7 @@ function Flag({ edit, draft, problems, change }: EditProps & { readonly draft: F
 function PlainValue({ edit, problems, change }: EditProps) {
   return (
     <>
-      <Field label="New value" problem={problems.value}>
+      <Field label="New value" problem={edit.isLost === true ? lostText : problems.value}>
         <textarea
           class="code"
           dir={edit.form === 'text' ? 'auto' : 'ltr'}
@@ -108,7 +96,9 @@ function PlainValue({ edit, problems, change }: EditProps) {
           spellcheck={false}
           autocapitalize="off"
           aria-invalid={problems.value !== undefined}
-          onInput={({ currentTarget }) => change({ ...edit, text: currentTarget.value })}
+          onInput={({ currentTarget }) =>
+            change({ ...edit, text: currentTarget.value, isLost: false })
+          }
         />
       </Field>
       {edit.services !== '' && (

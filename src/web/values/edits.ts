@@ -38,6 +38,8 @@ export interface Edit {
   readonly flag?: FlagDraft | undefined
   /** The text with which the form began, if the log has that value already. */
   readonly loggedText?: string
+  /** True while `text` is empty only because a stored draft could not have it. */
+  readonly isLost?: boolean
   /** Kept apart from `text`, so that no click can turn a secret into a plain value. */
   readonly secret: string
   /** A secret that was typed as JSON. It keeps its type while it is not edited. */
@@ -127,6 +129,17 @@ export async function withPresentReaders(edit: Edit): Promise<Edit> {
   return { ...edit, services: [...kept, ...added].join(', ') }
 }
 
+export const isPlain = ({ form }: Edit): boolean => form === 'json' || form === 'text'
+
+/** Reports whether nothing was typed or chosen since the edit began as `first`. */
+export function isUntouched(edit: Edit, first: Edit): boolean {
+  const choicesOf = ({ form, text, flag, secret, services }: Edit): string =>
+    JSON.stringify([form, text, flag, secret, services])
+  return choicesOf(edit) === choicesOf(first)
+}
+
+export const lostText = 'Enter this again. A draft stores nothing that may be a secret.'
+
 export interface Problems {
   readonly path?: string
   readonly value?: string
@@ -143,6 +156,7 @@ export function problemsOf(edit: Edit, all: readonly Edit[]): Problems {
   if (edit.isNew && all.some((other) => other !== edit && other.path === path)) {
     return { path: 'This path is already part of the change.' }
   }
+  if (edit.isLost === true && isPlain(edit)) return { value: lostText }
   if (form === 'json' && edit.flag && !isSoundFlag(edit.flag))
     return { value: 'The flag is unfinished.' }
   const read = form === 'json' ? readTypedJson(text) : null

@@ -63,6 +63,8 @@ interface Circumstances {
   readonly copies?: OpenedChange | undefined
   /** Set for a change that writes the same values again. It answers with those from which that was planned. */
   readonly rewrites?: ClusterReads | undefined
+  /** Lines that the reason gets whatever its author types. */
+  readonly notes?: string | undefined
   /** The log index at which the view was opened. */
   readonly openedAt: number
 }
@@ -71,7 +73,7 @@ interface Circumstances {
 export async function prepare(
   draft: Draft,
   fixed: ChangeRequest,
-  { signer, revises, copies, rewrites, openedAt }: Circumstances,
+  { signer, revises, copies, rewrites, notes, openedAt }: Circumstances,
 ): Promise<Prepared> {
   const failure = checkTexts({
     ...(draft.title !== fixed.title && { title: draft.title }),
@@ -103,7 +105,7 @@ export async function prepare(
     lasts: _lasts,
     ...terms
   } = merged
-  const reason = wholeReason(merged)?.trim() ?? ''
+  const reason = [wholeReason(merged)?.trim(), notes].filter(Boolean).join('\n')
   const request = {
     ...terms,
     title: draft.title.trim(),
@@ -145,7 +147,7 @@ export async function prepare(
     !isExtension &&
     ordinaryInstead(fixed, answer.result.refusal)
   if (ordinary) {
-    const staged = await prepare(draft, ordinary, { signer, revises, rewrites, openedAt })
+    const staged = await prepare(draft, ordinary, { signer, revises, rewrites, notes, openedAt })
     return { ...staged, warnings: [...(rewrites ? [] : [ordinaryInsteadText]), ...staged.warnings] }
   }
   // The refusal is shown by itself, so only its advice is left to say.

@@ -27,7 +27,7 @@ import { FailureNote } from '../parts/answered.js'
 import { Notice, Panel } from '../parts/layout.js'
 import { UnderStanding } from '../parts/routine-tags.js'
 import { Facts } from '../parts/table.js'
-import { UserProse } from '../parts/user-text.js'
+import { UserProse, UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
 import { settle, valueIn } from '../settled.js'
@@ -42,19 +42,53 @@ export interface Series {
   readonly instead?: ((refusal: Refusal) => ComponentChildren) | undefined
 }
 
-interface PreviewProps {
+interface PreviewsProps {
   readonly series: Series | undefined
-  readonly prepared: Prepared
+  /** The changes that one click signs, in this order. */
+  readonly all: readonly Prepared[]
+  /** True if the form has proposed other changes already. */
+  readonly isContinued: boolean
   readonly signer: Signer
-  /** Called with true on the click, and with false if nothing was proposed. */
+  /** Called with true on the click, and with false if something was not proposed. */
   readonly signing: (isSigning: boolean) => void
-  /** Called when the cluster has accepted the proposal. */
-  readonly sent: () => void
+  /** Called when the cluster has accepted a proposal, with those that are still to be sent. */
+  readonly sent: (accepted: Prepared, rest: readonly Prepared[]) => void
   /** Previews it again without its standing approval. */
   readonly askOrdinary: () => void
 }
 
-export function Preview(props: PreviewProps) {
+type PreviewProps = PreviewsProps & { readonly prepared: Prepared }
+
+export const isAccepted = ({ answer }: Prepared): boolean => answer.result.kind === 'accepted'
+
+export function Previews(props: PreviewsProps) {
+  const { all } = props
+  return (
+    <>
+      {all.length > 1 && (
+        <Notice>
+          These are {all.length} changes, because their values have different environments or
+          readers. Each is approved, takes effect and is rolled back on its own.
+        </Notice>
+      )}
+      {all.map((prepared, at) => (
+        <div key={prepared.message.body.changeId} class="stack">
+          {all.length > 1 && (
+            <h2 class="propose-part">
+              <span class="quiet">
+                {at + 1} of {all.length}
+              </span>{' '}
+              <UserText of={prepared.message.body.title} />
+            </h2>
+          )}
+          <Preview {...props} prepared={prepared} />
+        </div>
+      ))}
+    </>
+  )
+}
+
+function Preview(props: PreviewProps) {
   const { message, diff, rollbackDiff, answer, warnings, replaced, use } = props.prepared
   const report = readReport(answer.risk)
   const instead = answer.result.kind === 'refused' && props.series?.instead?.(answer.result.refusal)
@@ -99,7 +133,9 @@ export function Preview(props: PreviewProps) {
             )}
             <Terms prepared={props.prepared} report={report} />
             {replaced && <ApprovalsRestart change={replaced.change} />}
-            <Sign {...props} />
+            {props.prepared === props.all.at(-1) && props.all.every(isAccepted) && (
+              <Sign {...props} />
+            )}
           </div>
         </Panel>
       )}
@@ -168,7 +204,9 @@ function Terms({
 
 const movedCodes: ReadonlySet<string> = new Set(['STALE_BASE', 'ASSERT_FAILED'])
 
-function Sign({ prepared: { message, use }, signer, signing, sent, series }: PreviewProps) {
+function Sign({ prepared, all, isContinued, signer, signing, sent, series }: PreviewProps) {
+  const { message } = prepared
+  const isUse = all.some(({ use }) => use !== undefined)
   const [isSending, setSending] = useState(false)
   const [failure, setFailure] = useState<Failure | null>(null)
   const [index, setIndex] = useState<number | null>(null)
@@ -178,10 +216,9 @@ function Sign({ prepared: { message, use }, signer, signing, sent, series }: Pre
   const canSign = obstacle === null && !isSending
   const isStuck = isStuckBy(obstacle, isSending)
   const { revision } = message.body
-  const label =
-    revision === 1
-      ? `Sign and ${use === undefined ? 'propose' : 'apply'}`
-      : `Sign revision ${revision}`
+  const verb = isUse ? 'apply' : 'propose'
+  const single = revision === 1 ? `Sign and ${verb}` : `Sign revision ${revision}`
+  const label = all.length === 1 ? single : `Sign ${all.length} changes`
   const change = linkTo(['changes', message.body.changeId])
   // The answer came from the leader, and this node may not have applied the entry yet.
   const isKnownHere = useLive(
@@ -196,12 +233,18 @@ function Sign({ prepared: { message, use }, signer, signing, sent, series }: Pre
   const sign = async (): Promise<void> => {
     setSending(true)
     signing(true)
-    const answer = await settle(async () => valueIn(await send(message, signer)))
+    const answer = await settle(async () => {
+      for (const [at, earlier] of all.slice(0, -1).entries()) {
+        valueIn(await send(earlier.message, signer))
+        sent(earlier, all.slice(at + 1))
+      }
+      return valueIn(await send(message, signer))
+    })
     setSending(false)
     signing(answer.kind !== 'failed')
     setFailure(answer.kind === 'failed' ? answer.failure : null)
     if (answer.kind === 'failed') return
-    sent()
+    sent(prepared, [])
     setIndex(answer.value.index)
   }
   if (index !== null) {
@@ -214,8 +257,8 @@ function Sign({ prepared: { message, use }, signer, signing, sent, series }: Pre
   if (failure !== null && movedCodes.has(failure.code)) {
     return (
       <Notice tone="bad">
-        Nothing was proposed. Somebody changed one of these values first. Preview again to see what
-        you would overwrite.
+        Nothing {isContinued && 'more '}was proposed. Somebody changed one of these values first.
+        Preview again to see what you would overwrite.
       </Notice>
     )
   }
@@ -227,7 +270,7 @@ function Sign({ prepared: { message, use }, signer, signing, sent, series }: Pre
         <button type="button" class="first" disabled={!canSign} onClick={() => void sign()}>
           {isSending && !isStuck ? 'Signing …' : label}
         </button>
-        {use === undefined && <span class="quiet">This is not an approval.</span>}
+        {!isUse && <span class="quiet">This is not an approval.</span>}
       </p>
       <p class="quiet small">{signsAs}</p>
     </>

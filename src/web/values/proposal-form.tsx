@@ -1,76 +1,102 @@
 /** The form to edit, preview and sign a proposal. The previewed bytes are signed, so any edit discards the preview. */
 import type { ComponentChildren } from 'preact'
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
-import { isSystemPath, isTicket, limits } from '../../core/approval/index.js'
+import {
+  isPath,
+  isSystemPath,
+  isTicket,
+  limits,
+  type ProposeBody,
+} from '../../core/approval/index.js'
+import { counted } from '../../base/wording.js'
+import { titleOf, titleOfEdits } from '../../client/api/in-browser.js'
 import {
   replacesSecret,
   type ChangeRequest,
   type ClusterReads,
 } from '../../client/changes/index.js'
-import { withFalseAlarms } from '../../domain/risk/index.js'
+import { falseAlarmsIn, withFalseAlarms, withoutFalseAlarms } from '../../domain/risk/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import type { Settled } from '../http.js'
 import { CannotSign, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Signer } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Field, Notice, submitTo } from '../parts/layout.js'
+import { TitleLink } from '../parts/user-text.js'
 import { ViewRevision } from '../view-revision.js'
 import { EditFields } from './edit-fields.js'
 import { asSecret, newEdit, problemsOf, type Edit } from './edits.js'
 import { EndField, endProblem } from './end-field.js'
+import { FoundSecrets } from './found-secrets.js'
 import { OldSecretField, replacesValue, withRotation } from './old-secret.js'
 import { settle } from '../settled.js'
 import { prepare, type Draft, type Prepared } from './prepare.js'
-import { Preview, type Series } from './preview.js'
+import { isAccepted, Previews, type Series } from './preview.js'
 import { TicketField, useTicketNeed, type TicketNeed } from './ticket-field.js'
-
-/** Drafts by URL, kept while the page is open, because people look things up or open their key while writing. */
-const unsent = new Map<string, Draft>()
+import { useDraft, useDraftOwners, type Typed } from './use-draft.js'
 
 interface Previewed {
-  readonly draft: Draft
+  readonly typed: Typed
   readonly signer: Signer
-  readonly outcome: Settled<Prepared>
+  readonly outcome: Settled<readonly Prepared[]>
 }
 
-/** `fixed` is the request without `edits`, `children` an introduction, and `outlook` a placeholder for the preview. */
-export function ProposalForm({
-  fixed,
-  edits,
-  isFixed = false,
-  isKnownRotation = false,
-  revises,
-  copies,
-  rewrites,
-  series,
-  outlook,
-  children,
-}: {
+export interface Fields {
+  readonly draft: Draft
+  readonly change: (more: Typed) => void
+  /** Problems are shown only after the user has asked for a preview. */
+  readonly isChecked: boolean
+}
+
+/** Takes the place of the list of paths. */
+interface EditTable {
+  readonly render: (fields: Fields) => ComponentChildren
+  /** Returns the edits of each change. */
+  readonly split: (edits: readonly Edit[]) => readonly (readonly Edit[])[]
+}
+
+interface Props {
+  /** The request without `edits`. */
   readonly fixed: ChangeRequest
   readonly edits: readonly Edit[]
   /** Hides the fields of `edits`. The preview still shows them. */
   readonly isFixed?: boolean
   /** True if `fixed` is known to replace a secret, so that the question need not wait for a preview. */
   readonly isKnownRotation?: boolean
+  /** Set if the draft goes on although the address or `fixed` changes. */
+  readonly draftName?: string
+  /** Lines that the reason gets whatever its author types. */
+  readonly notes?: string
+  readonly table?: EditTable
   /** The open change that gets a next revision. Without it, a new change is proposed. */
   readonly revises?: OpenedChange | undefined
   readonly copies?: OpenedChange | undefined
   readonly rewrites?: ClusterReads | undefined
   readonly series?: Series | undefined
+  /** A placeholder for the preview. */
   readonly outlook?: ComponentChildren
+  /** An introduction. */
   readonly children?: ComponentChildren
-}) {
+}
+
+export function ProposalForm(props: Props) {
+  const owners = useDraftOwners()
+  return <Form key={owners.at(-1)} {...props} owners={owners} />
+}
+
+function Form(props: Props & { readonly owners: readonly string[] }) {
+  const { fixed, edits, isFixed = false, isKnownRotation = false, table, owners } = props
+  const { revises, copies, rewrites, notes } = props
   const signer = useSigner()
   const obstacle = useObstacles()('propose')
   const paths = [...fixed.ops, ...edits].map(({ path }) => path)
   // A draft that began with an earlier revision or other values would undo or misdescribe the later ones.
-  const [address] = useState(
-    [location.hash, revises?.opened.contentDigest, fixed.title, fixed.reason, ...paths].join(),
-  )
+  const origin = [location.hash, revises?.opened.contentDigest, fixed.title, fixed.reason, ...paths]
+  const kept = useDraft({ owners, name: props.draftName ?? origin.join(), edits, paths })
   const openedAt = useContext(ViewRevision)
   const { title = '', reason = '', ticket = '', lasts = '', activate } = fixed
   const isEmergency = fixed.emergency === true
-  const blank: Draft = {
+  const draftOf = (typed: Typed): Draft => ({
     edits,
     title,
     reason,
@@ -78,107 +104,160 @@ export function ProposalForm({
     lasts,
     isEmergency,
     isManual: activate === 'manual',
-  }
-  const [draft, setDraft] = useState<Draft>({
-    ...(unsent.get(address) ?? blank),
+    ...typed,
     // Edits that this form cannot show must not come from an earlier draft.
     ...(isFixed && { edits }),
   })
-  const [isRestored, setRestored] = useState(unsent.has(address))
+  const draft = draftOf(kept.typed)
   const [isChecked, setChecked] = useState(false)
   const [isAsking, setAsking] = useState(false)
   // The form is locked while signing, since an edit would discard the preview and with it the result.
   const [isSigning, setSigning] = useState(false)
   const [previewed, setPreviewed] = useState<Previewed | null>(null)
+  const [proposed, setProposed] = useState<readonly ProposeBody[]>([])
   const [rotatedPaths, setRotatedPaths] = useState<readonly string[]>([])
   const outcome =
-    previewed?.draft === draft && previewed.signer === signer ? previewed.outcome : null
+    previewed?.typed === kept.typed && previewed.signer === signer ? previewed.outcome : null
   const isRollback = fixed.target !== undefined
   const ticketNeed = useTicketNeed(draft, fixed)
-  const result = useRef<HTMLDivElement>(null)
+  const [form, result] = [useRef<HTMLFormElement>(null), useRef<HTMLDivElement>(null)]
   useEffect(() => {
     if (outcome !== null) result.current?.focus()
   }, [outcome])
+  // A problem may be in a row far from the button.
+  const [refusals, setRefusals] = useState(0)
+  useEffect(() => {
+    if (refusals > 0)
+      form.current?.querySelector('[role=alert]')?.scrollIntoView({ block: 'center' })
+  }, [refusals])
 
-  const change = (more: Partial<Draft>): Draft => {
-    const next = { ...draft, isOrdinary: false, ...more }
-    setDraft(next)
-    unsent.set(address, {
-      ...next,
-      edits: next.edits.map((edit) => ({ ...edit, secret: '', typedSecret: '' })),
-    })
-    return next
-  }
-  const isRotation = (of: Draft): boolean =>
+  const change = (more: Typed): Typed => kept.change({ isOrdinary: false, ...more })
+  const isRotation = (some: readonly Edit[]): boolean =>
     isKnownRotation ||
-    of.edits.some(replacesValue) ||
-    [...fixed.ops, ...of.edits].some(({ path }) => rotatedPaths.includes(path))
+    some.some(replacesValue) ||
+    [...fixed.ops, ...some].some(({ path }) => rotatedPaths.includes(path))
+  const split = table?.split ?? ((all) => [all])
+  const defaultTitleOf = (some: readonly Edit[]): string =>
+    isFixed || isRollback ? '' : titleOfDraft(fixed, some)
+  const defaultTitle = split(draft.edits).map(defaultTitleOf).join('; ')
   // A rollback, and what undoes one, has no rollback of its own.
   const isSettled = isRollback || (isFixed && fixed.rollback?.plan === 'none')
-  const ask = async (asked: Draft): Promise<void> => {
+  const prepareAll = async (asked: Draft, by: Signer): Promise<readonly Prepared[]> => {
+    const all: Prepared[] = []
+    for (const some of split(asked.edits)) {
+      const generated = asked.title.trim() === '' && { title: defaultTitleOf(some) }
+      const part = { ...withOnly(asked, some), ...generated }
+      const request = { ...(isRotation(some) ? withRotation(fixed, asked) : fixed), ...generated }
+      all.push(
+        await prepare(part, request, { signer: by, revises, copies, rewrites, notes, openedAt }),
+      )
+    }
+    return all
+  }
+  const ask = async (typed: Typed): Promise<void> => {
+    const asked = draftOf(typed)
     setChecked(true)
-    if (signer === null || isAsking || !isSound(asked)) return
-    if (isRotation(asked) && asked.oldSecret === undefined) return
-    const request = isRotation(asked) ? withRotation(fixed, asked) : fixed
+    if (signer === null || isAsking) return
+    if (
+      !isSound(asked, defaultTitle) ||
+      (isRotation(asked.edits) && asked.oldSecret === undefined)
+    ) {
+      setRefusals(refusals + 1)
+      return
+    }
     setAsking(true)
     setPreviewed(null)
-    const prepared = await settle(() =>
-      prepare(asked, request, { signer, revises, copies, rewrites, openedAt }),
-    )
+    const prepared = await settle(() => prepareAll(asked, signer))
     // Only the diff shows every secret that is replaced: at a path that was typed in, or by a copy of another change.
-    const rotated = prepared.kind === 'ready' ? prepared.value.diff.filter(replacesSecret) : []
-    if (rotated.length > 0 && !isRotation(asked) && !isSettled)
-      setRotatedPaths(rotated.map(({ path }) => path))
-    else setPreviewed({ draft: asked, signer, outcome: prepared })
+    const unasked = split(asked.edits).flatMap((some, at) =>
+      prepared.kind === 'ready' && !isRotation(some) && !isSettled
+        ? (prepared.value[at]?.diff.filter(replacesSecret) ?? [])
+        : [],
+    )
+    if (unasked.length > 0) setRotatedPaths([...rotatedPaths, ...unasked.map(({ path }) => path)])
+    else setPreviewed({ typed, signer, outcome: prepared })
     setAsking(false)
   }
-  const isReady = outcome?.kind === 'ready' && outcome.value.answer.result.kind === 'accepted'
+  // What is proposed leaves the draft at once, so that a failure of the next change cannot have it proposed twice.
+  const sent = (by: Signer, { message }: Prepared, rest: readonly Prepared[]): void => {
+    if (rest.length === 0) return kept.forget()
+    const left = new Set(rest.flatMap(({ diff }) => diff.map(({ path }) => path)))
+    const typed = change({ edits: draft.edits.filter(({ path }) => left.has(path)) })
+    setPreviewed({ typed, signer: by, outcome: { kind: 'ready', value: rest } })
+    setProposed((before) => [...before, message.body])
+  }
+  // No single change is the result of several, so the form stays and lists them.
+  const listing = (last: readonly Prepared[]): Series => ({
+    proposed() {
+      setProposed([...proposed, ...last.map(({ message }) => message.body)])
+      kept.startOver()
+      setChecked(false)
+      setSigning(false)
+    },
+  })
+  const isReady = outcome?.kind === 'ready' && outcome.value.every(isAccepted)
+  const isEmpty = table !== undefined && draft.edits.length === 0
+  const fields = { draft, change, isChecked }
   return (
-    <div class="propose">
-      <form class="panel stack" inert={isSigning} onSubmit={submitTo(() => ask(draft))}>
+    <div class={table ? 'propose with-table' : 'propose'}>
+      <form
+        ref={form}
+        class={table ? undefined : 'panel stack'}
+        inert={isSigning}
+        onSubmit={submitTo(() => isEmpty || ask(kept.typed))}
+      >
         <CannotSign
-          obstacle={obstacle}
+          obstacle={isEmpty ? null : obstacle}
           to="propose. What you type here, except secrets, is kept until you come back"
         />
-        {isRestored && (
+        {kept.isRestored && !isEmpty && (
           <Notice>
             This is what you typed earlier.{' '}
-            <button
-              type="button"
-              class="plain"
-              onClick={() => {
-                unsent.delete(address)
-                setDraft(blank)
-                setRestored(false)
-              }}
-            >
+            <button type="button" class="plain" onClick={kept.startOver}>
               Start over
             </button>
           </Notice>
         )}
-        {children}
-        {!isRollback && !isFixed && <Edits {...{ draft, change, isChecked }} />}
-        {isRotation(draft) && (
-          <OldSecretField {...{ draft, isChecked }} change={(oldSecret) => change({ oldSecret })} />
+        {props.children}
+        {table ? table.render(fields) : !isRollback && !isFixed && <Edits {...fields} />}
+        {!isEmpty && (
+          <div class={table ? 'panel stack' : 'stack'}>
+            {isRotation(draft.edits) && (
+              <OldSecretField {...fields} change={(oldSecret) => change({ oldSecret })} />
+            )}
+            <Explanation
+              {...{ ...fields, ticketNeed, defaultTitle }}
+              hasOptions={!isRollback && !(isEmergency && isFixed && activate !== 'manual')}
+              mayHurry={
+                revises === undefined && !(isEmergency && isFixed) && !paths.some(isSystemPath)
+              }
+              canEnd={
+                !isRollback &&
+                (isRotation(draft.edits) ? draft.lasts !== '' : !isFixed || lasts !== '')
+              }
+            />
+          </div>
         )}
-        <Explanation
-          ticketNeed={ticketNeed}
-          {...{ draft, change, isChecked }}
-          hasOptions={!isRollback && !(isEmergency && isFixed && activate !== 'manual')}
-          mayHurry={revises === undefined && !(isEmergency && isFixed) && !paths.some(isSystemPath)}
-          canEnd={
-            !isRollback && (isRotation(draft) ? draft.lasts !== '' : !isFixed || lasts !== '')
-          }
-        />
-        <p class="buttons">
-          <button type="submit" class={isReady ? undefined : 'first'} disabled={obstacle !== null}>
-            {isAsking ? 'Checking …' : 'Preview'}
-          </button>
-        </p>
+        {!isEmpty && (
+          <p class="buttons">
+            <button
+              type="submit"
+              class={isReady ? undefined : 'first'}
+              disabled={obstacle !== null}
+            >
+              {isAsking ? 'Checking …' : 'Preview'}
+            </button>
+            {table && <span>{counted(draft.edits.length, 'edit')}</span>}
+            {kept.whyNotStored !== undefined && (
+              <span class="quiet">A reload drops this draft, because {kept.whyNotStored}.</span>
+            )}
+          </p>
+        )}
       </form>
       <div ref={result} class="stack propose-result" tabIndex={-1}>
-        {outcome === null && outlook}
-        {outcome === null && (
+        {proposed.length > 0 && <Proposed bodies={proposed} />}
+        {outcome === null && props.outlook}
+        {outcome === null && !table && (
           <p class="propose-pending">
             The preview shows the difference, its risk, and who has to approve. Nothing is proposed
             until you sign.
@@ -200,13 +279,14 @@ export function ProposalForm({
           />
         )}
         {outcome?.kind === 'ready' && signer !== null && (
-          <Preview
-            prepared={outcome.value}
+          <Previews
+            all={outcome.value}
+            isContinued={proposed.length > 0}
             signer={signer}
-            series={series}
+            series={proposed.length > 0 ? listing(outcome.value) : props.series}
             signing={setSigning}
             askOrdinary={() => void ask(change({ isOrdinary: true }))}
-            sent={() => unsent.delete(address)}
+            sent={(accepted, rest) => sent(signer, accepted, rest)}
           />
         )}
       </div>
@@ -214,68 +294,53 @@ export function ProposalForm({
   )
 }
 
-function FoundSecrets({
-  paths,
-  edits,
-  seal,
-  mark,
-}: {
-  readonly paths: readonly string[]
-  readonly edits: readonly Edit[]
-  readonly seal: (edit: Edit) => void
-  readonly mark: (path: string) => void
-}) {
+function Proposed({ bodies }: { readonly bodies: readonly ProposeBody[] }) {
   return (
-    <>
-      <p>
-        Seal each secret. If a value only looks like one, say so: approvers see that in the reason,
-        and the value stays readable for ever.
-      </p>
-      {paths.map((path) => (
-        <p key={path}>
-          {edits
-            .filter((edit) => edit.path === path && !isSystemPath(path))
-            .map((edit) => (
-              <button
-                key={edit.number}
-                type="button"
-                class="first"
-                aria-label={`Seal it: ${path}`}
-                onClick={() => seal(edit)}
-              >
-                Seal it
-              </button>
-            ))}{' '}
-          <button type="button" aria-label={`Not a secret: ${path}`} onClick={() => mark(path)}>
-            Not a secret
-          </button>{' '}
-          <code>{path}</code>
-        </p>
-      ))}
-    </>
+    <Notice tone="good">
+      <div role="status">
+        {bodies.map((body) => (
+          <p key={body.changeId}>
+            {body.standing === undefined ? 'Proposed' : 'Applied'}: <TitleLink of={body} />
+          </p>
+        ))}
+      </div>
+    </Notice>
   )
 }
 
-function isSound({ edits, title, ticket, lasts }: Draft): boolean {
+function titleOfDraft({ ops }: ChangeRequest, edits: readonly Edit[]): string {
+  if (!edits.every(({ path }) => isPath(path))) return ''
+  const [only, other] = edits
+  if (only && !other && ops.length === 0 && replacesValue(only))
+    return titleOf({ reason: `Rotate ${only.path}` }) ?? ''
+  const writes = edits.map(({ path, form }) => {
+    return { path, action: form === 'delete' ? 'delete' : 'put' } as const
+  })
+  return titleOfEdits([...ops, ...writes])
+}
+
+/** The reason of one change must not name the paths of another, which its readers may not know. */
+function withOnly(draft: Draft, edits: readonly Edit[]): Draft {
+  if (edits.length === draft.edits.length) return draft
+  const marked = falseAlarmsIn(draft.reason)
+  const own = edits.map(({ path }) => path).filter((path) => marked.has(path))
+  return { ...draft, edits, reason: withFalseAlarms(withoutFalseAlarms(draft.reason), own) ?? '' }
+}
+
+function isSound({ edits, title, ticket, lasts }: Draft, defaultTitle: string): boolean {
   const isFine = (edit: Edit): boolean => Object.keys(problemsOf(edit, edits)).length === 0
   const isLink = ticket.trim() === '' || isTicket(ticket.trim())
-  return edits.every(isFine) && isLink && (titleProblem(title) ?? endProblem(lasts)) === null
+  const problem = titleProblem(title, defaultTitle) ?? endProblem(lasts)
+  return edits.every(isFine) && isLink && problem === null
 }
 
-function titleProblem(title: string): string | null {
+function titleProblem(title: string, defaultTitle: string): string | null {
   const over = new TextEncoder().encode(title.trim()).length - limits.titleBytesMax
   if (over > 0) return `The title is ${over} bytes too long. Move the details to the reason.`
-  return title.trim() === '' ? 'Say in one line what this change does.' : null
+  return title.trim() + defaultTitle === '' ? 'Say in one line what this change does.' : null
 }
 
-interface Part {
-  readonly draft: Draft
-  readonly change: (more: Partial<Draft>) => void
-  /** Problems are shown only after the user has asked for a preview. */
-  readonly isChecked: boolean
-}
-
-function Edits({ draft: { edits }, change, isChecked }: Part) {
+function Edits({ draft: { edits }, change, isChecked }: Fields) {
   const folder = edits.at(-1)?.path.replace(/[^/]*$/, '') ?? '/'
   return (
     <>
@@ -315,18 +380,20 @@ function Explanation({
   mayHurry,
   canEnd,
   ticketNeed,
-}: Part & { readonly ticketNeed: TicketNeed } & Readonly<
+  defaultTitle,
+}: Fields & { readonly ticketNeed: TicketNeed; readonly defaultTitle: string } & Readonly<
     Record<'hasOptions' | 'mayHurry' | 'canEnd', boolean>
   >) {
   const { title, reason, isEmergency, isManual } = draft
-  const problem = isChecked ? titleProblem(title) : null
+  const problem = isChecked ? titleProblem(title, defaultTitle) : null
   return (
     <>
-      <Field label="Title" problem={problem}>
+      <Field label={defaultTitle === '' ? 'Title' : 'Title (optional)'} problem={problem}>
         <input
           dir="auto"
           value={title}
-          aria-required
+          placeholder={defaultTitle}
+          aria-required={defaultTitle === ''}
           aria-invalid={problem !== null}
           onInput={({ currentTarget }) => change({ title: currentTarget.value })}
         />

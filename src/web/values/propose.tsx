@@ -5,7 +5,6 @@ import {
   rebaseLayouts,
   requestOf,
   requestOfExtension,
-  titleOf,
   type ProposalRequest,
 } from '../../client/api/in-browser.js'
 import { findChangeId } from '../../client/changes/index.js'
@@ -81,8 +80,7 @@ function Started({ query, clusterId }: { readonly query: Query; readonly cluster
       return startRevision(await findChangeId(nodeClient, revise), clusterId, signer?.person)
     if (like !== undefined) return startLike(await findChangeId(nodeClient, like), clusterId)
     const edit = path === undefined ? newEdit(prefix) : await editAt(path, query)
-    const title = replacesValue(edit) ? titleOf({ reason: `Rotate ${edit.path}` }) : undefined
-    return { fixed: { ...noTerms, ...(title !== undefined && { title }) }, edits: [edit] }
+    return { fixed: noTerms, edits: [edit] }
   }, signer?.keyId ?? '')
   const earlier = start.kind === 'ready' ? start.value.earlier : undefined
   const revises = revise === undefined ? undefined : earlier

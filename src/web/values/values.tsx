@@ -11,7 +11,7 @@ import { PageHeader } from '../parts/layout.js'
 import { Table, type Column } from '../parts/table.js'
 import { Age } from '../parts/time.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
-import { ServicesOfPath } from '../services/links.js'
+import { EditLink, ServicesOfPath, useOwnerOf } from '../services/links.js'
 import { covers, FreezeNotice, useFreezes } from '../timeline/freezes.js'
 import { useValuesVersion } from '../settled.js'
 import { PasteLink, takesFiles } from './paste/paste-link.js'
@@ -32,6 +32,7 @@ export function Values({ query }: { readonly query: Query }) {
   const chosen = { prefix, q, in: within, after }
   const { answer, isSearching } = useListing(chosen)
   const isRoot = prefix === '/'
+  const service = useOwnerOf(prefix)
   return (
     <>
       <PageHeader
@@ -52,9 +53,13 @@ export function Values({ query }: { readonly query: Query }) {
               </a>
             )}
             <PasteLink folder={prefix} />
-            <a class="button" href={linkTo(['propose'], { prefix })}>
-              Propose a new value
-            </a>
+            {service === undefined ? (
+              <a class="button" href={linkTo(['propose'], { prefix })}>
+                Propose a new value
+              </a>
+            ) : (
+              <EditLink service={service} />
+            )}
           </>
         }
       />

@@ -329,7 +329,6 @@ export {
   serviceHealthText,
   serviceHealthTones,
   serviceRolloutText,
-  uncomparedText,
   unitStateText,
   unitStateTones,
   type ServiceTone,

@@ -1,8 +1,7 @@
 /** What a pasted file would change, the questions about it, and the form that proposes it. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { isLayoutPath } from '../../../core/approval/index.js'
 import { counted, firstFew } from '../../../base/wording.js'
-import { titleOf, type ProposalRequest } from '../../../client/api/in-browser.js'
+import { titleOfEdits, type ProposalRequest } from '../../../client/api/in-browser.js'
 import type { ChangesQuery } from '../../../client/api/index.js'
 import type { ClusterReads } from '../../../client/changes/index.js'
 import { escapeLine } from '../../../domain/wording/review/index.js'
@@ -138,18 +137,19 @@ function Proposal({
   if (ops.length === 0) return <Notice tone="good">There is nothing to propose.</Notice>
   const fixed: ProposalRequest = {
     ops,
-    title: titleOf({ reason: defaultTitle(ops, below) }) ?? '',
-    ...(reason !== '' && { reason }),
+    title: titleOfEdits(ops),
     notSecret: notSecret.map((path) => ({ path })),
     asserts: [],
     dependsOn: [],
   }
-  return <ProposalForm fixed={fixed} isKnownRotation={replacesSecret} edits={[]} isFixed />
-}
-
-function defaultTitle(ops: ProposalRequest['ops'], below: string): string {
-  const names = ops.flatMap(({ path }) => (isLayoutPath(path) ? [] : path.slice(below.length)))
-  return names.length === 0
-    ? `Update the order and quotes in ${below}`
-    : `Update ${firstFew(names, namedMax)} in ${below}`
+  return (
+    <ProposalForm
+      fixed={fixed}
+      draftName={`paste ${below}`}
+      notes={reason}
+      isKnownRotation={replacesSecret}
+      edits={[]}
+      isFixed
+    />
+  )
 }
