@@ -227,7 +227,11 @@ await t.test('a draft belongs to one person, and goes with their key', async (t)
 
 await t.test('the plain form offers paths with their values and types', async (t) => {
   const untilOffered = (value: string): Promise<string> =>
-    stage.until(value, () => page.getByLabel('New value').inputValue(), (shown) => shown === value)
+    stage.until(
+      value,
+      () => page.getByLabel('New value').inputValue(),
+      (shown) => shown === value,
+    )
   await go(page, '/propose?prefix=/prod/shop/')
   const offer = page.locator('datalist option[value="/prod/shop/POOL"]')
   t.equal(await offer.getAttribute('label'), '20')
