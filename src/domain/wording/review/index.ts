@@ -330,7 +330,6 @@ export {
   serviceHealthText,
   serviceHealthTones,
   serviceRolloutText,
-  uncomparedText,
   unitStateText,
   unitStateTones,
   type ServiceTone,
