@@ -21,6 +21,7 @@ export interface Failure {
   readonly details?: {
     readonly isPrivate?: boolean
     readonly isRedacted?: boolean
+    readonly isRejected?: boolean
     readonly why?: string
   }
 }

@@ -7,12 +7,26 @@ import type { Test } from 'tap'
 import { clientSecret, LoginProvider } from '../../cluster/testing/harness/login-provider.js'
 import { reservePort } from '../../cluster/testing/harness/ports.js'
 import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js'
-import { privacy } from '../../src/core/approval/index.js'
+import { privacy, type LoginReaders } from '../../src/core/approval/index.js'
 import { listening } from '../support/balancer.js'
 import { visit } from './browser.js'
 import { button } from './changes-steps.js'
 
-export async function openLoginCluster(t: Test) {
+export function openLoginCluster(t: Test) {
+  return openClusterWith(t, async (address) => {
+    const provider = await LoginProvider.open([address])
+    t.teardown(() => provider.stop())
+    return { provider, secret: clientSecret, login: provider.readers('engineering') }
+  })
+}
+
+/** `register` gets the page's address, and returns the client that it has made at a provider. */
+export async function openClusterWith<Provider>(
+  t: Test,
+  register: (
+    address: string,
+  ) => Promise<{ provider: Provider; secret: string; login: LoginReaders }>,
+) {
   const ports = [await reservePort(), await reservePort(), await reservePort()]
   /** The ports that the balancer deals connections to, in turn. */
   let healthy = ports.slice(0, 1)
@@ -26,13 +40,12 @@ export async function openLoginCluster(t: Test) {
       .pipe(socket)
   })
   const address = `https://${shared.replace('127.0.0.1', 'localhost')}/`
-  const provider = await LoginProvider.open([address])
-  t.teardown(() => provider.stop())
+  const { provider, secret, login } = await register(address)
 
   const stage = await ProcessCluster.open({
     initOptions: () => Promise.resolve(['--example', '--private']),
     async prepare(directory) {
-      await writeFile(path.join(directory, 'login.secret'), `${clientSecret}\n`)
+      await writeFile(path.join(directory, 'login.secret'), `${secret}\n`)
       for (const [at, port] of ports.entries()) {
         const file = path.join(directory, 'nodes', `node-${at + 1}`, 'node.json')
         const config = JSON.parse(await readFile(file, 'utf8')) as Record<string, object>
@@ -63,7 +76,7 @@ export async function openLoginCluster(t: Test) {
     return changeId
   }
 
-  const document = { ...privacy.document, login: provider.readers('engineering') }
+  const document = { ...privacy.document, login }
   await carry('propose', '--title=Login', `--set=${privacy.path}=${JSON.stringify(document)}`)
   async function browse(t: Test, view = '/'): Promise<Page> {
     return (await visit(t, `${address}#${view}`, { trustsAnyCertificate: true })).page

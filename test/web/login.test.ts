@@ -1,9 +1,12 @@
 /** The login in real Chromium. */
+import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import type { Page } from 'playwright-core'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { privacy } from '../../src/core/approval/index.js'
-import { faultsOf, picture } from './browser.js'
+import { readKeyFile } from '../../src/core/signing/key-file.js'
+import { signSession, type SessionBody } from '../../src/server/api/login/session-token.js'
+import { faultsOf, picture, resize } from './browser.js'
 import { button, propose } from './changes-steps.js'
 import { addAuthenticator, logIn, openLoginCluster } from './login-harness.js'
 import { openPeople } from './people-steps.js'
@@ -13,6 +16,15 @@ const { stage, provider, address, ports, dealTo, changeOf, carry, browse, withKe
 const open = await changeOf('alice', 'propose', '--set=/prod/limit=25', '--title=Raise it')
 
 const heading = (page: Page, name: string) => page.getByRole('heading', { name }).waitFor()
+
+async function checkLooks(t: Test, page: Page, name: string): Promise<void> {
+  for (const width of [390, 1280]) {
+    await resize(page, width)
+    t.equal(await page.evaluate('document.documentElement.scrollWidth'), width)
+    await picture(page, `${name}-${width}`)
+  }
+  t.strictSame(await faultsOf(page), [])
+}
 
 await t.test('a colleague logs in, reads what the link named, and outlasts a node', async (t) => {
   const page = await browse(t, `/changes/${open}`)
@@ -160,6 +172,97 @@ await t.test(
   },
 )
 
+await t.test('a tab says that its session has expired, and returns to its view', async (t) => {
+  const page = await browse(t, `/changes/${open}`)
+  await heading(page, 'This cluster is private')
+  t.equal(await page.getByText('Your login has ended.').count(), 0)
+  await logIn(page, 'dana@corp.example')
+  await heading(page, 'Raise it')
+  // The same session, as it is in its last second.
+  const [cookie] = (await page.context().cookies(address)).filter(({ secure }) => secure)
+  const signed = Buffer.from(cookie!.value.split('.')[0]!, 'base64url').toString()
+  const body = JSON.parse(signed) as SessionBody
+  const key = await readKeyFile(path.join(stage.directory, 'nodes', body.node, 'node.key.pem'), {})
+  const value = signSession({ ...body, notAfter: Date.now() + 1000 }, key)
+  await page.context().addCookies([{ ...cookie!, value }])
+  await page.getByRole('alert').getByText('Your login has ended.').waitFor()
+  t.notMatch(await page.locator('main').innerText(), 'Raise it')
+  await checkLooks(t, page, 'login-ended')
+  await button(page, 'Log in').click()
+  await heading(page, 'Raise it')
+  t.equal(page.url(), `${address}#/changes/${open}`)
+})
+
+await t.test('what a visitor may not see offers the login', async (t) => {
+  const page = await browse(t, '/audit')
+  await page.getByTitle('TOKEN_NEEDED').getByRole('button', { name: 'Log in' }).waitFor()
+  await checkLooks(t, page, 'login-offered')
+  await logIn(page, 'dana@corp.example')
+  await page.getByRole('link', { name: 'dana', exact: true }).waitFor()
+  t.equal(page.url(), `${address}#/audit`)
+})
+
+await t.test('a provider that lists the scope of groups and refuses it logs in', async (t) => {
+  provider.refusesGroupsScope = true
+  t.teardown(() => (provider.refusesGroupsScope = false))
+  const page = await browse(t, `/changes/${open}`)
+  await logIn(page, 'dana@corp.example')
+  await t.resolves(heading(page, 'Raise it'))
+})
+
+await t.test('the second alex chooses again, and dismisses a rejected request', async (t) => {
+  async function askAsAlex(email: string): Promise<Page> {
+    const page = await browse(t, '/join')
+    await addAuthenticator(page)
+    await logIn(page, email)
+    await button(page, 'Join with a passkey').click()
+    await page.getByText('Your request is handed in.').waitFor()
+    return page
+  }
+  const codeOn = (page: Page) => page.locator('.key-code').innerText()
+  provider.accounts.set('alex@lab.example', { email_verified: undefined })
+  const first = await askAsAlex('alex@corp.example')
+  const second = await askAsAlex('alex@lab.example')
+  const code = await codeOn(second)
+  await carry('person', 'add', 'alex', `--fingerprint=${await codeOn(first)}`)
+  await second.getByText('The id alex is taken').waitFor()
+  await checkLooks(t, second, 'login-taken')
+  await button(second, 'Choose another id').click()
+  for (const id of ['alex-typo', 'alex-lab']) {
+    await second.getByLabel('Your id in the cluster').fill(id)
+    await button(second, `Ask to join as ${id}`).waitFor()
+    await checkLooks(t, second, 'login-again')
+    await button(second, `Ask to join as ${id}`).click()
+    await second.getByText('Your request is handed in.').waitFor()
+    if (id === 'alex-typo') await button(second, 'Choose another id').click()
+  }
+  t.equal(await codeOn(second), code, 'the passkey stays')
+
+  const desk = await withKey(t, 'alice')
+  await desk.getByText('alex-lab asks to join').waitFor()
+  t.notMatch(await desk.locator('main').innerText(), /alex-typo|Another request/)
+  await desk.getByRole('link', { name: 'Compare the fingerprint and propose it' }).click()
+  await desk.getByText('The provider does not vouch for their address').waitFor()
+  t.equal(await codeOn(desk), code)
+  await checkLooks(t, desk, 'login-unvouched')
+  await button(desk, 'Continue').click()
+  await button(desk, 'Preview').click()
+  await button(desk, 'Sign and propose').click()
+  await desk.waitForURL(/#\/changes\/\w{32}$/)
+  await desk.getByText('but the provider does not vouch for their address').waitFor()
+  t.notMatch(await desk.locator('main').innerText(), 'confirms')
+  await checkLooks(t, desk, 'login-unvouched-review')
+
+  const adding = desk.url().slice(-32)
+  await changeOf('bob', 'reject', adding, '--reason=Not expected')
+  await changeOf('alice', 'withdraw', adding)
+  await second.getByText('Your request to join was rejected.').waitFor()
+  await checkLooks(t, second, 'login-rejected')
+  t.notMatch(JSON.stringify(await stage.countersign('inbox', '--as=alice')), 'alex@lab.example')
+  await button(second, 'Dismiss, and remove this key').click()
+  await t.resolves(second.getByText('You ask to join as').waitFor())
+})
+
 await t.test('the overview names a paused rollout to those who may read it', async (t) => {
   const stages = ['--stage=10%:1h', '--stage=100%:1h', '--title=Slowly']
   const changeId = await carry('propose', '--set=/prod/slow=1', ...stages)
@@ -202,4 +305,14 @@ await t.test('while the provider is down, sessions last and keys work', async (t
   await page.getByText(/^Signed\./).waitFor()
   await reader.reload()
   await t.resolves(heading(reader, 'Raise it'))
+})
+
+await t.test('without a majority behind one address, the advice is true', async (t) => {
+  dealTo(ports.slice(0, 1))
+  const page = await browse(t, '/nodes')
+  for (const id of ['node-2', 'node-3']) await stage.cluster.node(id).kill()
+  const alert = page.getByRole('alert').filter({ hasText: 'No majority: 1 of 3 nodes' })
+  await alert.getByText('a reload may reach one of them').waitFor()
+  t.notMatch(await alert.innerText(), /advertise\.page|Open the page of|their pages/)
+  await checkLooks(t, page, 'login-no-majority')
 })

@@ -132,6 +132,17 @@ await t.test('a security key is created, registered, and approves with a touch',
     await page.getByText('The passkey was not used').waitFor()
     t.equal(harness.change(other).decisions.length, 1)
   })
+
+  await t.test('a certificate that the browser does not trust is named', async (t) => {
+    // Chromium allows passkeys at localhost with any certificate, so its refusal is played.
+    const refusal = 'WebAuthn is not supported on sites with TLS certificate errors.'
+    await go('/key')
+    await page.evaluate(
+      `void (navigator.credentials.get = () => Promise.reject(new DOMException('${refusal}', 'NotAllowedError')))`,
+    )
+    await approve()
+    await t.resolves(page.getByText('it does not trust the certificate of this page').waitFor())
+  })
 })
 
 await t.test('a synced passkey with Ed25519 is registered as one that can be copied', async (t) => {

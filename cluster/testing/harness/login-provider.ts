@@ -23,6 +23,10 @@ export class LoginProvider {
   readonly accounts = new Map<string, JWTPayload>()
   /** Acts as a provider that holds a client to `client_secret_basic`. */
   refusesSecretInForm = false
+  /** Acts as Keycloak does for a client that lacks the realm's scope `groups`, and gets its groups from a mapper. */
+  refusesGroupsScope = false
+  /** Acts as Dex does a day after a login. */
+  hasDroppedKey = false
   readonly issuer: string
   readonly #key = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey
   readonly #server: Server
@@ -37,6 +41,17 @@ export class LoginProvider {
         response
           .writeHead(400, { 'content-type': 'application/json' })
           .end('{"error":"unauthorized_client"}')
+        return
+      }
+      const { pathname, searchParams: query } = new URL(request.url ?? '', issuer)
+      if (this.hasDroppedKey && pathname === '/jwks') {
+        response.writeHead(200, { 'content-type': 'application/json' }).end('{"keys":[]}')
+        return
+      }
+      if (this.refusesGroupsScope && query.get('scope')?.includes('groups') === true) {
+        const answer = { error: 'invalid_scope', state: query.get('state') ?? '', iss: issuer }
+        const location = `${query.get('redirect_uri') ?? ''}?${new URLSearchParams(answer).toString()}`
+        response.writeHead(302, { location }).end()
         return
       }
       const isForm = request.url?.startsWith('/interaction/') === true

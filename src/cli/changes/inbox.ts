@@ -243,7 +243,9 @@ function markLines(change: WaitingListed, style: Style): string[] {
 }
 
 /** A request to join. The inbox only points to it: the commands that propose verify it. */
-type WaitingRequest = Omit<JoinRequestRow, 'signed'> & {
+type WaitingRequest = Omit<JoinRequestRow, 'signed' | 'login'> & {
+  /** Set if the request comes from a login. */
+  readonly email?: string
   /** The names of a service in all environments of its invitation. */
   readonly together?: readonly string[]
 }

@@ -1,4 +1,3 @@
-import { accountOfEmail } from '../../domain/wording/review/index.js'
 import path from 'node:path'
 import type { Person, PersonKey, PersonKind } from '../../core/approval/index.js'
 import { exists } from '../../base/durable-files.js'
@@ -144,8 +143,8 @@ export async function readKeyRequest(
     mayLogIn && code === undefined && (await findInvited(session, subject, source)) !== undefined
   const loggedIn = mayLogIn && !isInvited ? await findLoggedIn(session, id, code) : undefined
   if (loggedIn !== undefined) {
-    const { key, idToken } = loggedIn.signed
-    const accounts = [accountOfEmail(loggedIn.email)]
+    const { accounts, signed } = loggedIn
+    const { key, idToken } = signed
     return { ...decodeKeyRequest(key as Json, `The request of ${id}`), accounts, idToken }
   }
   const invited = await findInvited(session, subject, source)

@@ -16,7 +16,7 @@ import { Provider } from '../login/index.js'
 import { readGovernance } from './governed-documents.js'
 import { verifiedDiff, type ClusterAccess, type Reviewed } from './verified-diff.js'
 
-/** Throws LOGIN_REFUSED, PROVIDER_UNAVAILABLE or UNPROVEN. */
+/** Throws LOGIN_REFUSED, EXPIRED, PROVIDER_UNAVAILABLE or UNPROVEN. */
 export async function verifyLogin(
   access: ClusterAccess,
   idToken: string,

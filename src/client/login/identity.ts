@@ -2,11 +2,12 @@
 import { groupsClaimOf, isAccount, type LoginReaders } from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
-import { accountOfEmail } from '../../domain/wording/review/index.js'
+import { firstFew } from '../../base/wording.js'
+import { membersOf } from '../../base/unknown-json.js'
+import { sha256Hex } from '../../core/signing/index.js'
+import { accountOfEmail, type LoginHolder } from '../../domain/wording/review/index.js'
 
-export interface Identity {
-  /** In lower case. */
-  readonly email: string
+export interface Identity extends LoginHolder {
   /** All groups that the provider names. */
   readonly groups: readonly string[]
   readonly issuedAtMs: number
@@ -14,29 +15,55 @@ export interface Identity {
 
 type Claims = Readonly<Record<string, unknown>>
 
-/** Throws LOGIN_REFUSED unless the claims have an address, and a group that `login` names. */
+/** Throws LOGIN_REFUSED unless the claims have a subject, an address, and a group that `login` names. */
 export function identityIn(claims: Claims, login: LoginReaders): Identity {
   const email = emailIn(claims)
-  const claim = groupsClaimOf(login)
-  const given = Object.hasOwn(claims, claim) ? claims[claim] : undefined
-  if (given === undefined) throw refused(`The ID token of ${email} has no claim "${claim}".`)
-  const groups = [given].flat().filter((one) => typeof one === 'string')
-  if (!login.groups.some((group) => groups.includes(group))) {
-    const message = `${email} is in no group that may read this cluster.`
-    throw failure('LOGIN_REFUSED', message, 'Ask a member of the cluster for access.')
+  // Entra sends no `email_verified`. Its optional `xms_edov` says that the owner of the address's domain is verified.
+  const isVouched = (claims['email_verified'] ?? claims['xms_edov']) === true
+  if (!isVouched && groupsClaimOf(login) === 'email')
+    throw refused(`The provider does not vouch for the address ${email}, so it admits nobody.`)
+  return {
+    email,
+    isVouched,
+    account: accountIn(claims, login),
+    groups: groupsIn(claims, login, email),
+    issuedAtMs: Number(claims['iat']) * 1000,
   }
-  return { email, groups, issuedAtMs: Number(claims['iat']) * 1000 }
 }
 
-/** Entra sends no `email_verified`. So, as in Kubernetes, the claim must be true only if it is there. */
-function emailIn({ email, email_verified: isVerified = true }: Claims): string {
+function emailIn({ email }: Claims): string {
   if (typeof email !== 'string') throw refused('The ID token has no claim "email".')
   // Other letters could make one address look like another.
   const plain = /^[!-?A-~]+@[\w.-]+$/.test(email) ? email.toLowerCase() : ''
   if (!isAccount(accountOfEmail(plain)))
     throw refused('The address in the ID token is too long, or not in plain ASCII.')
-  if (isVerified !== true) throw refused(`The provider has not verified the address ${plain}.`)
   return plain
+}
+
+/** It is a hash, because a subject can be longer than an account, and its case counts. */
+function accountIn({ sub }: Claims, { issuer }: LoginReaders): string {
+  if (typeof sub !== 'string' || sub === '') throw refused('The ID token has no claim "sub".')
+  return `login:${sha256Hex(new TextEncoder().encode(`${issuer} ${sub}`)).slice(0, 20)}`
+}
+
+function groupsIn(claims: Claims, login: LoginReaders, email: string): readonly string[] {
+  const claim = groupsClaimOf(login)
+  const given = Object.hasOwn(claims, claim) ? claims[claim] : undefined
+  if (given === undefined && Object.hasOwn(membersOf(claims['_claim_names']), claim)) {
+    throw refused(
+      `${email} is in too many groups, so the provider has left them out of the ID token. It must send only those that are assigned to this application.`,
+    )
+  }
+  if (given === undefined) {
+    throw refused(
+      `The ID token of ${email} has no claim "${claim}". Either the provider is not set up to send it, or they are not a direct member of any group that it sends.`,
+    )
+  }
+  const groups = [given].flat().filter((one) => typeof one === 'string')
+  if (login.groups.some((group) => groups.includes(group))) return groups
+  const named = groups.length === 0 ? 'none' : firstFew(groups, 5, (one) => JSON.stringify(one))
+  const message = `${email} is in no group that may read this cluster. The provider names ${named}. A group within another may not count as that one.`
+  throw failure('LOGIN_REFUSED', message, 'Ask a member of the cluster for access.')
 }
 
 function refused(message: string): CountersignError {

@@ -20,6 +20,15 @@ const timeoutSeconds = 5
 /** Anybody can send an answer in the provider's name, and it goes into the node's log. */
 const quotedMax = 300
 const metadataLifeMs = 600_000
+const clockToleranceSeconds = 300
+/** Anybody can send a token that names an unknown key, so the provider is asked for its keys only this often. */
+const keysCooldownMs = 2000
+
+export interface LoginWishes {
+  readonly nonce?: string | undefined
+  /** Set once the provider has refused the scopes. Keycloak lists those of all its clients, and allows each only its own. */
+  readonly isScopeRefused?: boolean | undefined
+}
 
 interface Discovered {
   readonly metadata: oidc.ServerMetadata
@@ -38,15 +47,16 @@ export class Provider {
   /** Returns the address to which the browser goes. */
   async start(
     redirectUri: string,
-    nonce = oidc.randomNonce(),
+    { nonce = oidc.randomNonce(), isScopeRefused = false }: LoginWishes = {},
   ): Promise<LoginStart & { readonly url: string }> {
     const { metadata } = await this.#discover()
     const [state, verifier] = [oidc.randomState(), oidc.randomPKCECodeVerifier()]
     const claims = { email: null, email_verified: null, [groupsClaimOf(this.login)]: null }
+    // Some providers send groups only for this scope, and others refuse a scope that they do not know.
+    const asksGroups = !isScopeRefused && metadata.scopes_supported?.includes('groups') === true
     const url = oidc.buildAuthorizationUrl(this.#client(metadata), {
       redirect_uri: redirectUri,
-      // Some providers send groups only for this scope, and others refuse a scope that they do not know.
-      scope: `openid email profile${metadata.scopes_supported?.includes('groups') ? ' groups' : ''}`,
+      scope: `openid email profile${asksGroups ? ' groups' : ''}`,
       ...(metadata.claims_parameter_supported && { claims: JSON.stringify({ id_token: claims }) }),
       code_challenge: await oidc.calculatePKCECodeChallenge(verifier),
       code_challenge_method: 'S256',
@@ -78,7 +88,10 @@ export class Provider {
     }
   }
 
-  /** Accepts a token that has expired, because approvers check it days after the login. */
+  /**
+   * Accepts a token that has expired, because approvers check it days after the login. Throws EXPIRED if the provider does
+   * not have its key. An earlier key is never used, because the provider may have dropped it after a theft.
+   */
   async verify(idToken: string, nonce: string): Promise<Identity> {
     const { metadata, keys } = await this.#discover()
     const { clientId } = this.login
@@ -90,7 +103,7 @@ export class Provider {
         audience: clientId,
         requiredClaims: ['iat'],
         currentDate: new Date(iat * 1000),
-        clockTolerance: 300,
+        clockTolerance: clockToleranceSeconds,
       })
       claims = payload
     } catch (thrown) {
@@ -116,7 +129,8 @@ export class Provider {
   }
 
   #client(metadata: oidc.ServerMetadata, authentication = oidc.None()): oidc.Configuration {
-    const client = new oidc.Configuration(metadata, this.login.clientId, {}, authentication)
+    const settings = { [oidc.clockTolerance]: clockToleranceSeconds }
+    const client = new oidc.Configuration(metadata, this.login.clientId, settings, authentication)
     client[oidc.customFetch] = fetchProvider
     client.timeout = timeoutSeconds
     for (const allow of allowancesOf(this.login)) allow(client)
@@ -134,11 +148,27 @@ async function discover(login: LoginReaders): Promise<Discovered> {
   const keysUrl = new URL(metadata.jwks_uri ?? '')
   if (keysUrl.protocol !== new URL(login.issuer).protocol)
     throw new Error(`its keys are at ${keysUrl.href}`)
+  return { metadata, keys: keysAt(keysUrl) }
+}
+
+/** A key that is newer than the last fetch is found as soon as the provider may be asked again. */
+function keysAt(keysUrl: URL): jose.JWTVerifyGetKey {
   const keys = jose.createRemoteJWKSet(keysUrl, {
     [jose.customFetch]: (url, { signal }) => fetchProvider(url, { signal }),
     timeoutDuration: timeoutSeconds * 1000,
+    cooldownDuration: keysCooldownMs,
   })
-  return { metadata, keys }
+  return async (header, token) => {
+    const { coolingDown } = keys
+    try {
+      return await keys(header, token)
+    } catch (thrown) {
+      if (!coolingDown || !(thrown instanceof jose.errors.JWKSNoMatchingKey)) throw thrown
+      // A timer can fire a little early.
+      await new Promise((resolve) => setTimeout(resolve, keysCooldownMs + 50))
+      return keys(header, token)
+    }
+  }
 }
 
 /** An issuer can have plain HTTP only on the node's own machine. */
@@ -158,7 +188,15 @@ function authenticationsOf(
   if (secret === undefined) return []
   const { token_endpoint_auth_methods_supported: ways = [] } = metadata
   const form = ways.includes('client_secret_post') ? [oidc.ClientSecretPost(secret)] : []
-  return [...form, oidc.ClientSecretBasic(secret)]
+  return [...form, inHeader(secret)]
+}
+
+/** The package's `ClientSecretBasic` also escapes "-" and "_", which need no escape. Gitea and Glewlwyd decode none. */
+function inHeader(secret: string): oidc.ClientAuth {
+  return (_server, { client_id: id }, _body, headers) => {
+    const pair = `${encodeURIComponent(id)}:${encodeURIComponent(secret)}`
+    headers.set('authorization', `Basic ${btoa(pair)}`)
+  }
 }
 
 function isClientRefused(thrown: unknown): boolean {
@@ -202,6 +240,11 @@ function unavailable(url: string, thrown: unknown): CountersignError {
 function refusalOf(thrown: unknown): CountersignError {
   if (isClientRefused(thrown))
     return refused('The provider refused the client id or the secret of this node.')
+  if (thrown instanceof jose.errors.JWKSNoMatchingKey)
+    return new CountersignError(
+      'EXPIRED',
+      'The provider does not have the key that signed the ID token. Some keep a key for only a day.',
+    )
   if (
     thrown instanceof oidc.ResponseBodyError ||
     thrown instanceof oidc.AuthorizationResponseError

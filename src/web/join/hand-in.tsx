@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { HandedIn } from '../../client/api/invitations/index.js'
-import { fetchJson, type Answer } from '../http.js'
+import { fetchJson, type Answer, type Failure } from '../http.js'
 import { keyRequestOf } from '../keys/key-request.js'
 import type { Signer } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
@@ -16,10 +16,11 @@ interface HandInProps {
   /** Adds the invitation or the login to the key's own request. */
   readonly requestOf: (key: object) => object
   readonly rivalText: string
-  readonly whenExpired?: ComponentChildren
+  /** What can be done while the request waits, or once it is refused. */
+  readonly actions?: (failure?: Failure) => ComponentChildren
 }
 
-export function HandIn({ signer, requestOf, rivalText, whenExpired }: HandInProps) {
+export function HandIn({ signer, requestOf, rivalText, actions }: HandInProps) {
   const [attempt, setAttempt] = useState(0)
   const body = useSettled(
     async () => JSON.stringify(requestOf(await keptRequestOf(signer))),
@@ -43,7 +44,7 @@ export function HandIn({ signer, requestOf, rivalText, whenExpired }: HandInProp
     return (
       <>
         <FailureNote failure={answer.failure} />
-        {answer.failure.code === 'EXPIRED' && whenExpired}
+        {actions?.(answer.failure)}
       </>
     )
   const { rivals } = answer.value
@@ -58,6 +59,7 @@ export function HandIn({ signer, requestOf, rivalText, whenExpired }: HandInProp
           {rivalText}: {rivals.join(', ')}. If that was not you, tell a member of the cluster.
         </Notice>
       )}
+      {actions?.()}
     </>
   )
 }
@@ -66,11 +68,12 @@ export function HandIn({ signer, requestOf, rivalText, whenExpired }: HandInProp
 async function keptRequestOf(signer: Signer): Promise<object> {
   const item = 'countersign key request'
   const kept = JSON.parse(localStorage.getItem(item) ?? '{}') as {
-    readonly request?: { readonly keyId: string }
+    readonly request?: { readonly keyId: string; readonly person: string }
     readonly madeAtMs?: number
   }
   const isFresh = Date.now() - (kept.madeAtMs ?? 0) < keptForMs
-  if (kept.request?.keyId === signer.keyId && isFresh) return kept.request
+  if (kept.request?.keyId === signer.keyId && kept.request.person === signer.person && isFresh)
+    return kept.request
   const request = await keyRequestOf(signer)
   localStorage.setItem(item, JSON.stringify({ request, madeAtMs: Date.now() }))
   return request

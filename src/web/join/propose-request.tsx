@@ -49,7 +49,7 @@ function Form(wanted: Wanted) {
   const start = useSettled(() => readRequest(wanted), clusterId)
   return (
     <Answered answer={start}>
-      {(found) => ('email' in found ? <ProposeLogin {...found} /> : <Invited {...found} id={id} />)}
+      {(found) => ('login' in found ? <ProposeLogin {...found} /> : <Invited {...found} id={id} />)}
     </Answered>
   )
 }
@@ -94,10 +94,10 @@ function Invited({ id, codes, title, edits, inviter, contested }: InvitedProps) 
 async function readRequest(wanted: Wanted) {
   const { id, code, clusterId } = wanted
   const requests = await readRows(id)
-  for (const { signed, inviter: issuer, email = '', isContested } of requests) {
+  for (const { signed, inviter: issuer, login, isContested } of requests) {
     const request = isLoginRequest(signed) ? openLoginRequest(signed, clusterId) : undefined
-    if (request?.shortCode === code && request.person === id)
-      return { request, issuer, email, isContested }
+    if (request?.shortCode === code && request.person === id && login !== undefined)
+      return { request, issuer, login, isContested }
   }
   return readInvited(wanted, requests)
 }

@@ -52,7 +52,7 @@ function environmentIn({ signed }: JoinRequestRow): OpenedRequest | undefined {
 
 export function JoinRequest({ rows }: { readonly rows: RequestGroup }) {
   const [first] = rows
-  const { adds, id, shortCode, email } = first
+  const { adds, id, shortCode, login } = first
   const isContested = rows.some((row) => row.isContested)
   const ids = useMemo(() => environmentIn(first)?.together?.map((one) => one.id), [first])
   const together = togetherText(
@@ -62,7 +62,7 @@ export function JoinRequest({ rows }: { readonly rows: RequestGroup }) {
   return (
     <Notice tone={isContested ? 'warn' : undefined}>
       <div class="people-request">
-        {email === undefined ? (
+        {login === undefined ? (
           <div>
             {rows.map((row) => (
               <p key={row.id}>
@@ -76,7 +76,7 @@ export function JoinRequest({ rows }: { readonly rows: RequestGroup }) {
           </div>
         ) : (
           <p>
-            <strong>{id}</strong> asks to join after a login as <UserText of={email} />.{' '}
+            <strong>{id}</strong> asks to join after a login as <UserText of={login.email} />.{' '}
             {isContested && 'Another request has the same id or address.'}
           </p>
         )}
@@ -89,7 +89,7 @@ export function JoinRequest({ rows }: { readonly rows: RequestGroup }) {
           <a class="button" href={linkTo(['add'], { id, code: shortCode })}>
             {rows.length > 1
               ? 'Compare the fingerprints and propose them'
-              : `${email === undefined ? 'Compare the fingerprint' : 'Choose the groups'} and propose it`}
+              : `${login?.isVouched === true ? 'Choose the groups' : 'Compare the fingerprint'} and propose it`}
           </a>
         )}
       </div>

@@ -1,5 +1,5 @@
 /** Passkeys and security keys, through the browser's WebAuthn. Each call asks the person for a touch. */
-import { CountersignError } from '../../base/errors.js'
+import { CountersignError, messageOf } from '../../base/errors.js'
 import {
   decodePersonKey,
   encodeAssertion,
@@ -131,11 +131,16 @@ function touched(passkeys: readonly Passkey[], challenge: Uint8Array) {
 const onlyRsa =
   'This authenticator makes only RSA keys (RS256), as Windows Hello does on some computers, and the nodes do not accept those. Nothing was registered, so you can delete the new passkey. Create one on a phone, on a security key or in a password manager.'
 
+const untrusted =
+  'The browser allows no passkey here, because it does not trust the certificate of this page. Nothing was sent. Have it trust the CA of that certificate, and restart it.'
+
 const unsupported = 'This authenticator offers neither ES256 nor Ed25519. Try another one.'
 
 async function asked(answer: Promise<Credential | null>): Promise<PublicKeyCredential> {
   const credential = await answer.catch((thrown: unknown) => {
     const name = thrown instanceof Error ? thrown.name : ''
+    // eslint-disable-next-line local/no-sentence-matching -- Chromium tells this cause only in its message.
+    if (messageOf(thrown).includes('TLS certificate errors')) throw unusable(untrusted)
     // Browsers give one error for a refusal, a timeout and a missing key, so that pages cannot probe for keys.
     if (name === 'NotAllowedError' || name === 'AbortError') return null
     if (name === 'NotSupportedError') throw unusable(unsupported)

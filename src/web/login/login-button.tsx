@@ -1,14 +1,19 @@
 import { FailureNote } from '../parts/answered.js'
-import { Panel } from '../parts/layout.js'
+import { Notice, Panel } from '../parts/layout.js'
 import { useSigner } from '../keys/signer.js'
 import { logIn, logOut, useLogin } from './login.js'
 
 /** Renders nothing if the cluster has no login. */
 export function LoginButton() {
-  const { issuer, failure } = useLogin()
+  const { issuer, failure, hasEnded } = useLogin()
   if (issuer === undefined) return null
   return (
     <>
+      {hasEnded === true && (
+        <Notice tone="warn">
+          <p role="alert">Your login has ended. Log in again, and you return to this page.</p>
+        </Notice>
+      )}
       {failure !== undefined && <FailureNote failure={failure} />}
       <p class="buttons">
         <button type="button" class="first" onClick={() => void logIn()}>

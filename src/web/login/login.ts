@@ -10,6 +10,8 @@ import { useLive } from '../store.js'
 export interface Login extends LoginAnswer {
   /** Why the last attempt has failed. */
   readonly failure?: Failure
+  /** Set if a session has ended while this page was open. */
+  readonly hasEnded?: true
 }
 
 const login = createState<Login>({})
@@ -19,8 +21,13 @@ export const useLogin = (): Login => login.use((now) => now)
 async function refreshLogin(): Promise<void> {
   const answer = await fetchJson<LoginAnswer>('/login')
   if (answer.kind === 'failed') return
-  const { failure } = login.get()
-  const next = { ...answer.value, ...(failure && { failure }) }
+  const { failure, email, hasEnded = email !== undefined } = login.get()
+  const isOver = hasEnded && answer.value.email === undefined
+  const next: Login = {
+    ...answer.value,
+    ...(failure && { failure }),
+    ...(isOver && { hasEnded: true }),
+  }
   if (JSON.stringify(next) !== JSON.stringify(login.get())) login.set(next)
 }
 
@@ -42,18 +49,24 @@ interface Attempt extends Omit<LoginStarted, 'url'> {
   /** The view to return to. */
   readonly hash: string
   readonly isForKey: boolean
+  readonly isScopeRefused: boolean
 }
 
 /** Leaves the page. With `keyNonce`, the ID token is kept for a request to join. */
-export async function logIn(keyNonce?: string): Promise<void> {
-  const request = { page: addressOf('/'), nonce: keyNonce }
+export async function logIn(keyNonce?: string, isScopeRefused = false): Promise<void> {
+  const request = {
+    page: addressOf('/'),
+    nonce: keyNonce,
+    ...(isScopeRefused && { isScopeRefused }),
+  }
   const started = await postJson<LoginStarted>('/login/start', request)
   if (started.kind === 'failed') {
     login.set({ ...login.get(), failure: started.failure })
     return
   }
   const { url, ...start } = started.value
-  const attempt: Attempt = { ...start, hash: location.hash, isForKey: keyNonce !== undefined }
+  const isForKey = keyNonce !== undefined
+  const attempt: Attempt = { ...start, hash: location.hash, isForKey, isScopeRefused }
   sessionStorage.setItem(attemptItem, JSON.stringify(attempt))
   location.assign(url)
 }
@@ -70,7 +83,10 @@ export async function resumeLogin(): Promise<void> {
   } else void refreshLogin()
 }
 
-async function finish(callback: URL, { state, nonce, verifier, isForKey }: Attempt): Promise<void> {
+async function finish(callback: URL, attempt: Attempt): Promise<void> {
+  const { state, nonce, verifier, isForKey, isScopeRefused } = attempt
+  if (callback.searchParams.get('error') === 'invalid_scope' && !isScopeRefused)
+    return logIn(isForKey ? nonce : undefined, true)
   const answer = await postJson<LoggedIn>('/login', { callback, state, nonce, verifier })
   if (answer.kind === 'failed') login.set({ failure: answer.failure })
   else if (isForKey) localStorage.setItem(tokenItem, `${nonce} ${answer.value.idToken}`)

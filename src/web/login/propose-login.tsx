@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks'
 import { documentsIn } from '../../core/approval/index.js'
 import { proposalOfLogin, type OpenedLoginRequest } from '../../client/api/invitations/index.js'
+import type { LoginHolder } from '../../domain/wording/review/index.js'
 import { Answered } from '../parts/answered.js'
 import { Notice } from '../parts/layout.js'
 import { GroupChoices } from '../people/group-choices.js'
@@ -14,11 +15,12 @@ import { ConfirmedKey } from './confirmed-key.js'
 interface Props {
   readonly request: OpenedLoginRequest
   readonly issuer: string
-  readonly email: string
+  readonly login: LoginHolder
   readonly isContested: boolean
 }
 
-export function ProposeLogin({ request, issuer, email, isContested }: Props) {
+export function ProposeLogin({ request, issuer, login, isContested }: Props) {
+  const { email, isVouched } = login
   const entries = useSettled(async () => {
     const lists = await Promise.all([
       nodeClient.list('/sys/groups/'),
@@ -30,10 +32,23 @@ export function ProposeLogin({ request, issuer, email, isContested }: Props) {
   const [isDone, setDone] = useState(false)
   const intro = (
     <>
-      <p>
-        {issuer} confirms that <strong>{email}</strong> logged in and asks to join as{' '}
-        <strong>{request.person}</strong>. Go on only if you expect that colleague.
-      </p>
+      {isVouched ? (
+        <p>
+          {issuer} confirms that <strong>{email}</strong> logged in and asks to join as{' '}
+          <strong>{request.person}</strong>. Go on only if you expect that colleague.
+        </p>
+      ) : (
+        <>
+          <p>
+            Somebody logged in at {issuer} and asks to join as <strong>{request.person}</strong>.
+            The provider does not vouch for their address <strong>{email}</strong>. Ask them for the
+            fingerprint, in person or in a call. Go on only if it is:
+          </p>
+          <p>
+            <code class="key-code">{request.shortCode}</code>
+          </p>
+        </>
+      )}
       {isContested && (
         <Notice tone="warn">
           Another request has the same id or address. Go on only if their page shows the fingerprint{' '}
@@ -50,7 +65,7 @@ export function ProposeLogin({ request, issuer, email, isContested }: Props) {
         const groups = documentsIn('group', ofGroups)
         const people = documentsIn('person', under('/sys/people/'))
         const joined = groups.filter(({ name }) => chosen.includes(name))
-        const { ops, title } = proposalOfLogin(request, email, joined)
+        const { ops, title } = proposalOfLogin(request, login, joined)
         // With the revisions that were read here, the preview warns if a group has changed in the meantime.
         const edits = ops.map((op) => ({
           ...editOf(op),
@@ -64,7 +79,7 @@ export function ProposeLogin({ request, issuer, email, isContested }: Props) {
           idToken: request.signed.idToken,
         }
         return isDone ? (
-          <ConfirmedKey.Provider value={request.keyId}>
+          <ConfirmedKey.Provider value={isVouched ? request.keyId : undefined}>
             <ProposalForm {...{ fixed, edits }} isFixed>
               {intro}
             </ProposalForm>

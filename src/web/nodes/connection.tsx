@@ -5,7 +5,7 @@ import { linkTo } from '../routes.js'
 import { isAboutUnits } from '../services/links.js'
 import { useLive, type StatusView } from '../store.js'
 import { lostMajorityText } from './majority.js'
-import { pageOf } from './other-pages.js'
+import { mayShareAddress, pageOf } from './other-pages.js'
 
 export function HealthLine() {
   const connection = useLive((live) => live.connection)
@@ -46,8 +46,7 @@ export function StaleWarning() {
     return noMajority === null ? null : (
       <div class="silence" role="alert">
         <p>
-          <strong>{noMajority}</strong> If they are running, use their pages: this one may be out of
-          date.
+          <strong>{noMajority}</strong> If they are running, this page may be out of date.
         </p>
         <OtherPages />
       </div>
@@ -75,7 +74,10 @@ export function StaleWarning() {
 
 function OtherPages() {
   const peers = useLive(({ nodeState }) => nodeState?.status.peers) ?? []
+  const isShared = useLive(({ nodeState }) => nodeState && mayShareAddress(nodeState.status))
   if (peers.length === 0) return null
+  if (isShared === true)
+    return <p>If other nodes answer at this address, a reload may reach one of them.</p>
   const here = new URL(location.href)
   const pages = peers.flatMap((peer) => {
     const href = pageOf(peer, here)

@@ -1,5 +1,6 @@
 /** Whether a message that is sent to this node can reach the log. */
 import type { Live, StatusView } from '../store.js'
+import { mayShareAddress } from './other-pages.js'
 
 /** Returns what is wrong and the next step if this node reaches no majority, else null. */
 export function lostMajorityText({ verdict }: StatusView): string | null {
@@ -11,7 +12,10 @@ export function lostMajorityText({ verdict }: StatusView): string | null {
 export function outageText({ connection, nodeState }: Live): string | null {
   if (nodeState === null) return null
   const { node, verdict } = nodeState.status
-  if (connection === 'lost') return `${node.id} does not answer. Use the page of another node.`
+  const next = mayShareAddress(nodeState.status)
+    ? 'The page keeps trying.'
+    : 'Use the page of another node.'
+  if (connection === 'lost') return `${node.id} does not answer. ${next}`
   if (verdict.state !== 'unavailable') return null
   return `${verdict.summary} ${verdict.reasons[0]?.detail ?? ''}`
 }

@@ -1,4 +1,5 @@
 import { isLoopback } from '../../base/address.js'
+import { membersOf } from '../../base/unknown-json.js'
 import type { StatusView } from '../store.js'
 
 const isLocal = ({ hostname }: URL): boolean => isLoopback(hostname.replace(/^\[(.*)\]$/, '$1'))
@@ -16,4 +17,11 @@ export function pageOf({ pageUrl }: StatusView['peers'][number], here: URL): str
   if (page.origin === here.origin && page.pathname === here.pathname) return null
   page.hash = here.hash
   return page.href
+}
+
+/** True if this node has `advertise.page`, and knows of no other address. A peer that it has never reached has told it none. */
+export function mayShareAddress({ configuration, peers }: StatusView): boolean {
+  const { page } = membersOf(configuration['advertise'])
+  if (typeof page !== 'string') return false
+  return peers.every(({ pageUrl }) => pageUrl === null || pageUrl === page.replace(/\/?$/, '/'))
 }

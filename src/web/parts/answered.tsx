@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { plainWords } from '../../domain/wording/review/index.js'
 import type { Answer, Failure } from '../http.js'
-import { keyLink } from '../keys/key-link.js'
+import { WaysToRead } from '../login/ways-to-read.js'
 import { Advice } from './advice.js'
 
 export function FailureNote({ failure }: { readonly failure: Failure }) {
@@ -12,7 +12,7 @@ export function FailureNote({ failure }: { readonly failure: Failure }) {
       {failure.code === 'TOKEN_NEEDED' && (
         <>
           {' '}
-          <a href={keyLink()}>Show it with your key.</a>
+          <WaysToRead />
         </>
       )}
       {overrule && (

@@ -31,7 +31,8 @@ export function Identity({ of: person }: { readonly of: Person }) {
 export function OtherNames({ of: { id, displayName, accounts = [] } }: { readonly of: Person }) {
   const names = [
     ...(displayName.toLowerCase() === id ? [] : [displayName]),
-    ...accounts.map((account) => account.replace(/^email:/, '')),
+    // The account of a login is a hash, which tells a reader nothing.
+    ...accounts.filter((one) => !one.startsWith('login:')).map((one) => one.replace(/^email:/, '')),
   ]
   if (names.length === 0) return null
   return (

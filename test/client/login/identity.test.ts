@@ -2,19 +2,55 @@ import t from 'tap'
 import { identityIn } from '../../../src/client/login/identity.js'
 
 const login = { issuer: 'https://login.example', clientId: 'c', groups: ['eng', 'corp.example'] }
-const claims = { email: 'Dana@Corp.example', email_verified: true, groups: ['a', 'eng'], iat: 7 }
+const claims = {
+  sub: 'Dana-1',
+  email: 'Dana@Corp.example',
+  email_verified: true,
+  groups: ['a', 'eng'],
+  iat: 7,
+}
+const identityWith = (more: object, other: object = {}) =>
+  identityIn({ ...claims, ...more }, { ...login, ...other })
 
 await t.test('an identity has the address in lower case, and all groups', async (t) => {
-  const identity = { email: 'dana@corp.example', groups: ['a', 'eng'], issuedAtMs: 7000 }
-  t.strictSame(identityIn(claims, login), identity)
-  t.strictSame(
-    identityIn({ ...claims, email_verified: undefined }, login),
-    identity,
-    'as from Entra',
+  t.has(identityWith({}), { email: 'dana@corp.example', groups: ['a', 'eng'], issuedAtMs: 7000 })
+  t.match(identityWith({ hd: 'corp.example' }, { groupsClaim: 'hd' }), { groups: ['corp.example'] })
+})
+
+await t.test('an address is vouched for only if the provider says so', async (t) => {
+  for (const [from, more, isVouched] of [
+    ['Google', {}, true],
+    ['Entra and Okta', { email_verified: undefined }, false],
+    ['Entra with its optional claim', { email_verified: undefined, xms_edov: true }, true],
+    ['Entra for a foreign domain', { email_verified: undefined, xms_edov: false }, false],
+    ['Authentik', { email_verified: false }, false],
+    ['one that contradicts itself', { email_verified: false, xms_edov: true }, false],
+    ['one that sends a text', { email_verified: 'false' }, false],
+  ] as const)
+    t.equal(identityWith(more).isVouched, isVouched, from)
+})
+
+await t.test('an address admits its holder only if it is vouched for', async (t) => {
+  const byAddress = { groupsClaim: 'email', groups: [claims.email] }
+  t.ok(identityWith({}, byAddress))
+  t.throws(() => identityWith({ email_verified: false }, byAddress), /does not vouch/)
+})
+
+await t.test('the account follows the subject and the provider, and not the address', async (t) => {
+  const { account } = identityWith({})
+  t.match(account, /^login:[0-9a-f]{20}$/)
+  t.equal(identityWith({ email: 'd@corp.example' }).account, account)
+  t.not(identityWith({ sub: 'dana-1' }).account, account)
+  t.not(identityWith({}, { issuer: 'https://other.example' }).account, account)
+})
+
+await t.test("Keycloak's full paths tell groups of one name apart", async (t) => {
+  const paths = { groups: ['/engineering'] }
+  t.ok(identityWith(paths, paths))
+  t.throws(
+    () => identityWith({ groups: ['/contractors/engineering'] }, paths),
+    /in no group .* The provider names "\/contractors\/engineering"/,
   )
-  t.match(identityIn({ ...claims, hd: 'corp.example' }, { ...login, groupsClaim: 'hd' }), {
-    groups: ['corp.example'],
-  })
 })
 
 await t.test('claims that leave a doubt are refused', async (t) => {
@@ -24,9 +60,9 @@ await t.test('claims that leave a doubt are refused', async (t) => {
     [{ email: '\u212Aim@corp.example' }, /not in plain ASCII/],
     [{ email: 'dana@corp.example@evil.example' }, /not in plain ASCII/],
     [{ email: `${'a'.repeat(120)}@corp.example` }, /too long/],
-    [{ email_verified: false }, /has not verified/],
-    [{ email_verified: 'false' }, /has not verified/],
-    [{ groups: undefined }, /no claim "groups"/],
+    [{ sub: undefined }, /no claim "sub"/],
+    [{ groups: undefined }, /no claim "groups".* not a direct member/],
+    [{ groups: undefined, _claim_names: { groups: 'src1' } }, /in too many groups/],
     [{ groups: 'engineering' }, /in no group/],
     [{ groups: [['eng']] }, /in no group/],
     [{ groups: ['ENG'] }, /in no group/],

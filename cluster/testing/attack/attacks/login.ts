@@ -130,7 +130,7 @@ async function asNode(scene: Scene): Promise<void> {
     record.noticed('an honest node', 'LOGIN_REFUSED', await handIn(scene, request))
     const { ops } = proposalOfLogin(
       openLoginRequest(request, actors.clusterId),
-      emailOf('frank'),
+      { email: emailOf('frank'), isVouched: true, account: 'login:frank' },
       [],
     )
     const values = Object.fromEntries(

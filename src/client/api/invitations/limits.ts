@@ -15,7 +15,7 @@ export const invitationLimits = {
   invitationsPerInviterMax: 20,
   /** Unexpired invitations of one key that a node remembers, and as many withdrawals. Exceeded: `QUOTA_EXCEEDED`. */
   recordsPerKeyMax: 100,
-  /** Requests to join of one address that has logged in. Exceeded: the oldest is dropped. */
+  /** Requests to join of one login. Exceeded: the oldest is dropped. */
   requestsPerLoginMax: 3,
   /** Requests to join by login that wait on a node. Exceeded: `QUOTA_EXCEEDED`. */
   loginRequestsMax: 1000,

@@ -1,5 +1,5 @@
 /** The change that adds the person, the key or the recipient of a request, as the page proposes it. */
-import { accountOfEmail } from '../../../domain/wording/review/index.js'
+import { accountsOfLogin, type LoginHolder } from '../../../domain/wording/review/index.js'
 import {
   readsOfDefaultPrefixes,
   serviceScopeOf,
@@ -92,13 +92,13 @@ export function proposalOfRequests(
   return { ops: parts.flatMap(({ ops }) => ops), title: `${parts[0]?.title ?? ''}${where}` }
 }
 
-/** `email` is the address that the provider has confirmed. The proposer chooses the groups. */
+/** The proposer chooses the groups. */
 export function proposalOfLogin(
   { person: id, signed }: OpenedLoginRequest,
-  email: string,
+  holder: LoginHolder,
   groups: readonly Group[],
 ): { readonly ops: readonly ProposedOp[]; readonly title: string } {
-  const person = { ...invitedPerson({ id }), accounts: [accountOfEmail(email)] }
+  const person = { ...invitedPerson({ id }), accounts: accountsOfLogin(holder) }
   const names = groups.map(({ name }) => name)
   return {
     ops: [

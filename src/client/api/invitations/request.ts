@@ -25,6 +25,7 @@ import {
   type AsyncSigner,
   type PublicKey,
 } from '../../../core/signing/index.js'
+import type { LoginHolder } from '../../../domain/wording/review/index.js'
 import { nodeCode, recipientCode } from '../../../domain/wording/review/index.js'
 import type { MemberInvitation } from './invitation.js'
 import { invitationLimits } from './limits.js'
@@ -92,7 +93,7 @@ export interface JoinRequestRow extends Pick<
   /** Another request asks for the same person or node. At most one of them is true. */
   readonly isContested: boolean
   /** Set if the request comes from a login. `inviter` is then the provider. */
-  readonly email?: string
+  readonly login?: LoginHolder
   readonly signed: SignedRequest | LoginRequest
 }
 

@@ -151,12 +151,15 @@ export type {
 } from './trouble/types.js'
 export {
   accountOfEmail,
+  accountsOfLogin,
   hasEmail,
   loginKeyIn,
   ownersOfEmail,
+  ownersOfLogin,
   unconfirmedVerdict,
   confirmedBy,
   confirmedVerdict,
+  type LoginHolder,
   type LoginKey,
   type LoginVerdict,
   type Confirmed,

@@ -17,12 +17,20 @@ export interface LoginKey {
   readonly keyId: Hex32
 }
 
-/** What a verified ID token says. */
-export interface Confirmed {
-  readonly issuer: string
+/** Who has logged in. */
+export interface LoginHolder {
   /** In lower case. */
   readonly email: string
-  /** The people who have this address as an account already. */
+  /** False unless the provider says that it has verified the address. Its holder may have chosen it freely. */
+  readonly isVouched: boolean
+  /** Names the holder at the provider, and stays when the address changes. */
+  readonly account: string
+}
+
+/** What a verified ID token says. */
+export interface Confirmed extends LoginHolder {
+  readonly issuer: string
+  /** The people who have this address or account already. */
   readonly owners: readonly Id[]
   /** The members whose address the cluster does not know. One of them may be asking for a second vote. */
   readonly unlinked: readonly Id[]
@@ -41,21 +49,35 @@ export interface LoginVerdict {
 export const accountOfEmail = (email: string): string => `email:${email}`
 
 export const ownersOfEmail = (people: Iterable<Person>, email: string): readonly Person[] =>
-  [...people].filter(({ accounts }) => accounts?.includes(accountOfEmail(email)))
+  ownersOfLogin(people, { email })
+
+/** A session of an earlier release has no `account`. */
+type Known = Pick<LoginHolder, 'email'> & Partial<Pick<LoginHolder, 'account'>>
+
+/** What somebody who joins by login gets. Sorted. */
+export const accountsOfLogin = ({ email, account }: Known): readonly string[] =>
+  account === undefined ? [accountOfEmail(email)] : [accountOfEmail(email), account]
+
+export function ownersOfLogin(people: Iterable<Person>, holder: Known): readonly Person[] {
+  const own = accountsOfLogin(holder)
+  return [...people].filter(({ accounts }) => accounts?.some((one) => own.includes(one)))
+}
 
 export const hasEmail = ({ accounts = [] }: Person): boolean =>
   accounts.some((one) => one.startsWith(accountOfEmail('')))
 
 export function confirmedBy(
   issuer: string,
-  { email, issuedAtMs }: { readonly email: string; readonly issuedAtMs: number },
+  { email, isVouched, account, issuedAtMs }: LoginHolder & { readonly issuedAtMs: number },
   people: readonly Person[],
 ): Confirmed {
   const humans = people.filter(({ kind, status }) => kind === 'human' && status !== 'removed')
   return {
     issuer,
     email,
-    owners: ownersOfEmail(people, email).map(({ id }) => id),
+    isVouched,
+    account,
+    owners: ownersOfLogin(people, { email, account }).map(({ id }) => id),
     unlinked: humans.filter((one) => !hasEmail(one)).map(({ id }) => id),
     day: timeText(issuedAtMs).slice(0, 10),
   }
@@ -76,22 +98,29 @@ export function loginKeyIn({ clusterId, ops, base }: ProposeBody): LoginKey | un
   return { clusterId, person: person.id, keyId: key.keyId }
 }
 
+const compareText = "Approve only after you have compared the key's fingerprint with its holder."
+
 export function confirmedVerdict(
   { ops }: ProposeBody,
   { person, keyId }: LoginKey,
-  { issuer, email, owners, unlinked, day }: Confirmed,
+  { issuer, email, isVouched, account, owners, unlinked, day }: Confirmed,
 ): LoginVerdict {
   if (owners.some((id) => id !== person)) {
     return unconfirmedVerdict(`${email} belongs to ${owners.join(' and ')}, who would count twice`)
   }
   const added = ops.flatMap((op) => documentPutBy('person', op) ?? [])
-  if (ownersOfEmail(added, email).length === 0) {
-    return unconfirmedVerdict(`${person} would not get the account ${accountOfEmail(email)}`)
-  }
+  const given = added.flatMap(({ accounts = [] }) => accounts)
+  const missing = accountsOfLogin({ email, account }).find((one) => !given.includes(one))
+  if (missing !== undefined)
+    return unconfirmedVerdict(`${person} would not get the account ${missing}`)
   const doubt =
     unlinked.length === 0
       ? ''
       : ` It could belong to a member who wants a second vote, because these have no address in the cluster: ${firstFew(unlinked, 5)}.`
+  if (!isVouched) {
+    const text = `Somebody logged in at ${issuer} on ${day} to add the key of ${person}, but the provider does not vouch for their address ${email}. ${compareText}${doubt}`
+    return { text: escapeLine(text) }
+  }
   const text = `${issuer} confirms that ${email} logged in on ${day} to add the key of ${person}. Approve only if that is the address of a new colleague whom you expect.${doubt}`
   return { keyId, text: escapeLine(text) }
 }
@@ -99,6 +128,6 @@ export function confirmedVerdict(
 export function unconfirmedVerdict(
   why = 'the change does not add one new person with one key',
 ): LoginVerdict {
-  const text = `The login that comes with this change proves nothing: ${why.replace(/\.$/, '')}. Approve only after you have compared the key's fingerprint with its holder.`
+  const text = `The login that comes with this change proves nothing: ${why.replace(/\.$/, '')}. ${compareText}`
   return { text: escapeLine(text) }
 }

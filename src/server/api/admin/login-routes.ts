@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fas
 import { isLoopback } from '../../../base/address.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import { CountersignError } from '../../../base/errors.js'
-import type { LoginStart } from '../../../client/login/index.js'
+import type { LoginStart, LoginWishes } from '../../../client/login/index.js'
 import type { LoginKey, Confirmed } from '../../../domain/wording/review/index.js'
 import { pageOnly, refuseOtherPages, senderOf, type RouteRow } from '../http/index.js'
 import { loginBodyBytesMax, sessionLifeMs, type Logins, type Session } from '../login/index.js'
@@ -59,14 +59,14 @@ export function addLoginRoutes(
     `${cookieOf(logins.clusterId)}=${value}; Max-Age=${lifeMs / 1000}; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`
 
   server.get('/login', { config: pageOnly }, (request): LoginAnswer => {
-    const email = sessionIn(request, logins)?.email
-    const person = email === undefined ? undefined : logins.ownersOf(email)[0]?.id
-    return definedFields({ issuer: logins.settings?.issuer, email, person })
+    const session = sessionIn(request, logins)
+    const person = session && logins.ownersOf(session)[0]?.id
+    return definedFields({ issuer: logins.settings?.issuer, email: session?.email, person })
   })
-  server.post<{ Body: { readonly page: string; readonly nonce?: string } }>(
+  server.post<{ Body: LoginWishes & { readonly page: string } }>(
     '/login/start',
-    withTexts(['page'], ['nonce']),
-    ({ body }): Promise<LoginStarted> => logins.start(pageUrlIn(body.page).href, body.nonce),
+    withTexts(['page'], { nonce: text, isScopeRefused: { type: 'boolean' } }),
+    ({ body }): Promise<LoginStarted> => logins.start(pageUrlIn(body.page).href, body),
   )
   server.post<{ Body: LoginStart & { readonly callback: string } }>(
     '/login',
@@ -99,12 +99,11 @@ export function addLoginRoutes(
   )
 }
 
-function withTexts(
-  required: readonly string[],
-  optional: readonly string[] = [],
-): RouteShorthandOptions {
-  const text = { type: 'string', minLength: 1 }
-  const properties = Object.fromEntries([...required, ...optional].map((name) => [name, text]))
+const text = { type: 'string', minLength: 1 }
+
+/** `optional` has the schemas of further fields. */
+function withTexts(required: readonly string[], optional: object = {}): RouteShorthandOptions {
+  const properties = { ...Object.fromEntries(required.map((name) => [name, text])), ...optional }
   return {
     schema: { body: { type: 'object', additionalProperties: false, required, properties } },
     bodyLimit: loginBodyBytesMax,
@@ -117,8 +116,8 @@ function withTexts(
 }
 
 /** The provider checks that the address is one of those that are registered for this client. */
-function pageUrlIn(text: string): URL {
-  const url = URL.canParse(text) ? new URL(text) : undefined
+function pageUrlIn(given: string): URL {
+  const url = URL.canParse(given) ? new URL(given) : undefined
   if (url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(url.hostname)))
     return url
   throw new CountersignError(

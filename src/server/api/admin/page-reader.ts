@@ -85,7 +85,7 @@ function identifiedReaders(node: NodePort, callers: Callers, sessionOf: SessionO
     const view = nodeFor(node, withLogin(reader, session))
     if (reader.person !== null) return { node: view, token: String(token), name: reader.person }
     if (session === undefined) return { node: view }
-    callers.takeRead(session.email)
+    callers.takeRead(session.account ?? session.email)
     return { node: view, name: session.email }
   }
 }

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { isIP, type Socket } from 'node:net'
+import { BlockList, isIP, type Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isLoopback } from '../../../base/address.js'
 import { CountersignError } from '../../../base/errors.js'
@@ -155,11 +155,21 @@ export function refuseOtherPages({ headers }: FastifyRequest): void {
   )
 }
 
-/** Returns the caller's network address. Without TLS, the page port is behind an ingress, which appends that address. */
+/** Google's external balancers connect from these ranges, which no customer gets (Cloud Load Balancing, "Firewall rules"). */
+const googleBalancers = new BlockList()
+googleBalancers.addSubnet('35.191.0.0', 16)
+googleBalancers.addSubnet('130.211.0.0', 22)
+
+/**
+ * Returns the caller's network address. Without TLS, the page port is behind an ingress, which appends that address.
+ * Google's then appends its own too. The caller writes all entries before those, so only the connection decides which counts.
+ */
 export function senderOf({ raw, ip, headers }: FastifyRequest): string {
   const isBehindIngress = onPagePort.has(raw) && !('encrypted' in raw.socket)
-  const forwarded = isBehindIngress ? String(headers['x-forwarded-for'] ?? '') : ''
-  const last = forwarded.split(',').at(-1)?.trim() ?? ''
+  if (!isBehindIngress) return ip
+  const isGoogle = googleBalancers.check(ip, isIP(ip) === 6 ? 'ipv6' : 'ipv4')
+  const entries = String(headers['x-forwarded-for'] ?? '').split(',')
+  const entry = entries.at(isGoogle ? -2 : -1)?.trim() ?? ''
   // Some append the port too.
-  return [last, hostIn(last)].find((one) => isIP(one) !== 0) ?? ip
+  return [entry, hostIn(entry)].find((one) => isIP(one) !== 0) ?? ip
 }

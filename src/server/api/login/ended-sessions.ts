@@ -9,8 +9,10 @@ export type Logout = ToldLogouts['logouts'][number]
 const readerLength = 22
 
 /** It names what was signed, because one cookie has many spellings in base64. */
-export function logoutOf({ email, notAfter }: Pick<SessionBody, 'email' | 'notAfter'>): Logout {
-  const reader = createHash('sha256').update(email).digest('base64url').slice(0, readerLength)
+export function logoutOf(session: Pick<SessionBody, 'email' | 'account' | 'notAfter'>): Logout {
+  // Somebody who can choose their address must not end the sessions of its true holder.
+  const { email, account = email, notAfter } = session
+  const reader = createHash('sha256').update(account).digest('base64url').slice(0, readerLength)
   return { reader, notAfterMs: Math.floor(notAfter) }
 }
 

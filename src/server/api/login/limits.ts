@@ -10,7 +10,7 @@ export const loginBodyBytesMax = 32 * 1024
 export const loginsAtOnceMax = 64
 /** Failed logins from one address, before it gets only one in five seconds. A provider may ban a node that passes on many bad codes. Exceeded: `RATE_LIMITED`. Unlisted. */
 export const failedLoginsMax = 10
-/** Logouts of one address that are kept apart. Exceeded: all its earlier sessions end too. Unlisted. */
+/** Logouts of one login that are kept apart. Exceeded: all its earlier sessions end too. Unlisted. */
 export const logoutsOfReaderMax = 8
 
 // Users do not meet the rest.

@@ -13,11 +13,11 @@ import { CountersignError } from '../../../base/errors.js'
 import { failure } from '../../../base/failures.js'
 import { RateLimit } from '../../../base/rate-limit.js'
 import { nonceOf } from '../../../client/api/invitations/index.js'
-import type { Identity, LoginStart, Provider } from '../../../client/login/index.js'
+import type { Identity, LoginStart, LoginWishes, Provider } from '../../../client/login/index.js'
 import type { Signer } from '../../../core/signing/index.js'
 import { namesLogin } from '../../../domain/queries/index.js'
 import {
-  ownersOfEmail,
+  ownersOfLogin,
   confirmedBy,
   type LoginKey,
   type Confirmed,
@@ -46,7 +46,9 @@ export interface LoginsOptions {
   readonly failed?: (error: CountersignError) => void
 }
 
-export type Session = Pick<SessionBody, 'email' | 'login'>
+export type Session = Pick<SessionBody, 'email' | 'account' | 'login'>
+
+type Holder = Pick<Session, 'email' | 'account'>
 
 export class Logins {
   readonly #options: LoginsOptions
@@ -68,8 +70,8 @@ export class Logins {
     return document !== undefined && isPrivacy(document) ? document.login : undefined
   }
 
-  async start(redirectUri: string, nonce: string | undefined): ReturnType<Provider['start']> {
-    return (await this.#currentProvider()).start(redirectUri, nonce)
+  async start(redirectUri: string, wishes: LoginWishes): ReturnType<Provider['start']> {
+    return (await this.#currentProvider()).start(redirectUri, wishes)
   }
 
   /** `sender` is the caller's network address. Throws LOGIN_REFUSED, PROVIDER_UNAVAILABLE, RATE_LIMITED or BUSY. */
@@ -108,11 +110,11 @@ export class Logins {
     const body = this.#open(token)
     if (body === undefined || !logouts.allows(body)) return undefined
     const leftMs = body.notAfter - wallMs()
-    const { email, login } = body
+    const { login } = body
     const isCurrent = leftMs > 0 && leftMs <= sessionLifeMs + clockSlackMs
     if (!isCurrent || present.filterFor(null, login).isOutsider || this.settings === undefined)
       return undefined
-    return this.#barredAs(email) === undefined ? { email, login } : undefined
+    return this.#barredAs(body) === undefined ? body : undefined
   }
 
   /** Ends a session, also one that reads nothing now and could again later. */
@@ -121,7 +123,7 @@ export class Logins {
     if (body !== undefined) await this.#options.logouts.end(body)
   }
 
-  /** Checks that the provider has issued the token for this key. Throws LOGIN_REFUSED or PROVIDER_UNAVAILABLE. */
+  /** Checks that the provider has issued the token for this key. Throws LOGIN_REFUSED, EXPIRED or PROVIDER_UNAVAILABLE. */
   async verify(idToken: string, key: LoginKey): Promise<Confirmed & Pick<Identity, 'issuedAtMs'>> {
     const provider = await this.#currentProvider()
     const identity = await provider.verify(idToken, nonceOf(key))
@@ -132,8 +134,8 @@ export class Logins {
     }
   }
 
-  ownersOf(email: string): readonly Person[] {
-    return ownersOfEmail(governedIn(this.#options.present).people(), email)
+  ownersOf(holder: Holder): readonly Person[] {
+    return ownersOfLogin(governedIn(this.#options.present).people(), holder)
   }
 
   #open(token: string): SessionBody | undefined {
@@ -145,13 +147,13 @@ export class Logins {
   }
 
   /** Somebody whom the cluster has removed reads nothing, even while the provider still knows them. */
-  #barredAs(email: string): Person | undefined {
-    return this.ownersOf(email).find(({ status }) => status !== 'active')
+  #barredAs(holder: Holder): Person | undefined {
+    return this.ownersOf(holder).find(({ status }) => status !== 'active')
   }
 
-  #sign({ email, groups }: Identity, provider: LoginReaders): string {
+  #sign({ email, account, groups }: Identity, provider: LoginReaders): string {
     const { present, nodeId: node, nodeKey, wallMs } = this.#options
-    const barred = this.#barredAs(email)
+    const barred = this.#barredAs({ email, account })
     if (barred !== undefined) {
       const message = `${email} belongs to ${barred.id}, who is ${barred.status}.`
       throw failure('LOGIN_REFUSED', message, 'If that is a mistake, ask a member of the cluster.')
@@ -163,7 +165,8 @@ export class Logins {
       documents.some((one) => namesLogin(one, { ...provider, groups: [group] })),
     )
     const body = { clusterId: present.clusterId(), node, notAfter: wallMs() + sessionLifeMs }
-    const session = signSession({ ...body, email, login: { ...provider, groups: named } }, nodeKey)
+    const login = { ...provider, groups: named }
+    const session = signSession({ ...body, email, account, login }, nodeKey)
     if (session.length <= sessionBytesMax) return session
     const message = `${email} is in ${named.length} groups that read restrictions name, which is too many for a cookie.`
     throw failure(

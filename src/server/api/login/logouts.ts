@@ -18,7 +18,7 @@ export interface LogoutsOptions {
   readonly save: (logouts: readonly Logout[]) => Promise<void>
 }
 
-type Session = Pick<SessionBody, 'email' | 'notAfter' | 'node'>
+type Session = Pick<SessionBody, 'email' | 'account' | 'notAfter' | 'node'>
 
 const repeatMs = 250
 /** A peer that is connected and silent must not keep somebody logged in. */

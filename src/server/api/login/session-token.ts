@@ -13,6 +13,8 @@ export interface SessionBody {
   readonly node: string
   readonly notAfter: number
   readonly email: string
+  /** Absent in a session of an earlier release. */
+  readonly account?: string
   /** The provider, with the reader's own groups. */
   readonly login: LoginReaders
 }

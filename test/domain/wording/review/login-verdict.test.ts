@@ -6,7 +6,12 @@ import { loginKeyIn, confirmedVerdict } from '../../../../src/domain/wording/rev
 const [clusterId, keyId] = ['c'.repeat(64), 'a'.repeat(64)]
 const put = (path: string, value: Json): Op => ({ action: 'put', path: `/sys/${path}`, value })
 const person = (id: string, more: object = {}): Op =>
-  put(`people/${id}`, { id, kind: 'human', accounts: ['email:dana@corp.example'], ...more })
+  put(`people/${id}`, {
+    id,
+    kind: 'human',
+    accounts: ['email:dana@corp.example', 'login:1'],
+    ...more,
+  })
 const key = (owner: string, id = keyId): Op => put(`keys/${id}`, { keyId: id, person: owner })
 const group = put('groups/operators', { members: ['dana'] })
 
@@ -40,12 +45,18 @@ await t.test('the key is confirmed only if its holder gets the address, alone', 
   const confirmed = {
     issuer: 'https://login.example',
     email: 'dana@corp.example',
+    isVouched: true,
+    account: 'login:1',
     owners: [],
     unlinked: [],
     day: '2026-03-09',
   }
   t.match(confirmedVerdict(usual, asked, confirmed), { keyId, text: /confirms that dana@corp/ })
   t.notMatch(confirmedVerdict(usual, asked, confirmed).text, 'second vote')
+  const unvouched = confirmedVerdict(usual, asked, { ...confirmed, isVouched: false })
+  t.match(unvouched, { keyId: undefined, text: /does not vouch .* compared the key's fingerprint/ })
+  const other = confirmedVerdict(usual, asked, { ...confirmed, account: 'login:2' })
+  t.match(other, { keyId: undefined, text: /would not get the account login:2/ })
   const twice = confirmedVerdict(usual, asked, { ...confirmed, owners: ['bob'] })
   t.match(twice, { keyId: undefined, text: /belongs to bob, who would count twice/ })
   const unlinked = bodyOf([person('dana', { accounts: [] }), key('dana')])

@@ -1,10 +1,10 @@
 // @integration
-/** A read over HTTP knows when its caller has gone, also if it was pipelined behind another. */
+/** A read over HTTP knows when its caller has gone, also if it was pipelined behind another, and who has sent it. */
 import { once } from 'node:events'
 import net from 'node:net'
-import Fastify from 'fastify'
+import Fastify, { type FastifyRequest } from 'fastify'
 import t, { type Test } from 'tap'
-import { readFor } from '../../../../src/server/api/http/index.js'
+import { onPagePort, readFor, senderOf } from '../../../../src/server/api/http/index.js'
 import type { Caller } from '../../../../src/server/api/reading/index.js'
 
 /** Two requests on one connection, of which none is answered. */
@@ -40,4 +40,21 @@ await t.test('a request that waits behind another can be disconnected', async (t
   const { accepted, callers } = await pipelined(t)
   callers[1]?.disconnect()
   t.ok(accepted.destroyed)
+})
+
+await t.test("the sender is the ingress's entry, whatever the caller writes", async (t) => {
+  const sender = (ip: string, forwarded: string, socket: object = {}): string => {
+    const headers = { 'x-forwarded-for': forwarded, via: '1.1 google' }
+    const request = { raw: { socket }, ip, headers } as unknown as FastifyRequest
+    onPagePort.add(request.raw)
+    return senderOf(request)
+  }
+  const [written, caller, balancer] = ['198.51.100.1', '192.0.2.7', '203.0.113.9']
+  for (const google of ['35.191.10.20', '130.211.3.255', '::ffff:35.191.0.1']) {
+    t.equal(sender(google, `${caller},${balancer}`), caller)
+    t.equal(sender(google, `${written},${caller},${balancer}`), caller)
+    t.equal(sender(google, `${written},${balancer}`, { encrypted: true }), google)
+  }
+  for (const ingress of ['10.0.0.5', '130.211.4.0', 'fd00::1'])
+    t.equal(sender(ingress, `${written}, 35.191.10.20, ${caller}`), caller)
 })

@@ -11,6 +11,7 @@ import {
 import { reservePort } from '../../../../cluster/testing/harness/ports.js'
 import { nonceOf } from '../../../../src/client/api/invitations/index.js'
 import { privacy } from '../../../../src/core/approval/index.js'
+import { shortCode } from '../../../../src/core/signing/index.js'
 import { generateSigner, readKeyFile } from '../../../../src/core/signing/key-file.js'
 import { signSession } from '../../../../src/server/api/login/session-token.js'
 import { makeKeyRequest } from '../../../../src/tasks/provisioning/index.js'
@@ -204,9 +205,66 @@ await t.test('a member proposes a request in the terminal, and approvers check i
   )
   for (const who of ['bob', 'carol']) await countersign('approve', changeId, `--as=${who}`)
   t.match((await client.get('/sys/people/frank')).value.content, {
-    value: { accounts: ['email:frank@corp.example'] },
+    value: { accounts: ['email:frank@corp.example', /^login:/] },
   })
   await provider.start()
+})
+
+await t.test('another address neither outlives a removal nor joins again', async (t) => {
+  provider.accounts.set('frank@corp.example', { email: 'franky@corp.example' })
+  t.match(await handIn(await requestOf('franky', 'frank@corp.example')), 'belongs to frank already')
+  const cookie = await cookieOf('frank@corp.example')
+  t.equal(await read(cookie), 200)
+  await carry('person', 'remove', 'frank')
+  t.equal(await read(cookie), 401)
+  t.match(await (await logIn(provider, place, 'frank@corp.example')).text(), 'who is removed')
+})
+
+await t.test('an address that is not vouched for reads, and spares no fingerprint', async (t) => {
+  // Entra sends up to 200 groups.
+  const groups = ['engineering', ...Array.from({ length: 199 }, () => crypto.randomUUID())]
+  provider.accounts.set('ida@corp.example', { email_verified: false, groups })
+  t.equal(await read(await cookieOf('ida@corp.example')), 200)
+  t.equal(await handIn(await requestOf('ida', 'ida@corp.example')), '{"rivals":[]}')
+  const review = await printed('show', await propose('person', 'add', 'ida'), '--as=bob')
+  t.match(review, /Ask ida whether .* does not vouch for their address ida@corp.example/)
+  t.notMatch(review, 'confirms')
+})
+
+await t.test('once the provider has dropped its key, only the fingerprint counts', async (t) => {
+  const jo = await requestOf('jo', 'jo@corp.example')
+  await handIn(jo)
+  provider.hasDroppedKey = true
+  t.teardown(() => (provider.hasDroppedKey = false))
+  t.match(
+    await printed('person', 'add', 'jo', '--as=alice', '--yes'),
+    /can no longer confirm .* Nothing was proposed.* person add jo --fingerprint FINGERPRINT/,
+  )
+  const changeId = await propose('person', 'add', 'jo', `--fingerprint=${shortCode(jo.key.keyId)}`)
+  const review = await printed('show', changeId, '--as=bob')
+  t.match(review, /Ask jo whether .* proves nothing: The provider does not have the key/)
+  t.notMatch(review, 'jo@corp.example', 'nothing is taken from the token')
+})
+
+await t.test("another login for somebody's key does not replace their request", async (t) => {
+  const kim = await requestOf('kim', 'kim@corp.example')
+  await handIn(kim)
+  const nonce = nonceOf({ clusterId, person: 'kim', keyId: kim.key.keyId })
+  await handIn({ ...kim, idToken: await provider.mint('lee@corp.example', { nonce }) })
+  const changeId = await propose('person', 'add', 'kim')
+  t.match(await printed('show', changeId, '--as=bob'), 'confirms that kim@corp.example')
+})
+
+await t.test('a request waits again after a withdrawal, unless it was rejected', async (t) => {
+  const max = await requestOf('max', 'max@corp.example')
+  await handIn(max)
+  await countersign('withdraw', await propose('person', 'add', 'max'), '--as=alice')
+  t.match(await printed('inbox', '--as=alice'), 'max asks to join')
+  const changeId = await propose('person', 'add', 'max')
+  await countersign('reject', changeId, '--reason=Not expected', '--as=bob')
+  await countersign('withdraw', changeId, '--as=alice')
+  t.notMatch(await printed('inbox', '--as=alice'), 'max asks to join')
+  t.match(await handIn(max), 'was rejected')
 })
 
 await t.test(

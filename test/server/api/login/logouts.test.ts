@@ -139,3 +139,11 @@ await t.test('the file of 0.7 is read', async (t) => {
     logoutOf({ email: 'dana@corp.example', notAfter: 1_800_000_000_000 }),
   ])
 })
+
+await t.test('two logins with one address have their own logouts', async (t) => {
+  const session = { email: 'dana@corp.example', notAfter: 1 }
+  t.not(
+    logoutOf({ ...session, account: 'login:1' }).reader,
+    logoutOf({ ...session, account: 'login:2' }).reader,
+  )
+})
