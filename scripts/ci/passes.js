@@ -78,7 +78,7 @@ export const passes = {
   e2e: { isLong: true, steps: [
     { name: 'package', npm: 'test -- test/system/install', cores: 1, usesRegistry: true, tools: ['scanners', 'workflows'] },
     { name: 'Kubernetes', npm: 'test -- test/system/kubernetes', cores: 0.5, tools: ['kubernetes'] },
-    { name: 'Gitea', npm: 'test -- test/system/gitea', cores: 1, tools: ['gitea'] },
+    { name: 'Gitea', npm: 'test -- test/system/gitea', cores: 1, tools: ['gitea', 'chromium'] },
     { name: 'day demo', npm: 'run day-demo', ...stableLeader },
     { name: 'incident demo', npm: 'run incident-demo', cores: 1, tools: ['prometheus'] },
     { name: 'deploy demo', npm: 'run deploy-demo', ...stableLeader, tools: ['kubernetes', 'ssh', 'prometheus'] },

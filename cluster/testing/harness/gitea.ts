@@ -10,8 +10,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { CountersignError } from '../../../src/base/errors.js'
 import { loopbackHosts } from './loopback.js'
+import { localHost, reservePort } from './ports.js'
 
-const port = 3000
 const pollMs = 100
 /** Characters of the output that are kept for the error message if Gitea exits. */
 const tailLength = 4000
@@ -19,7 +19,7 @@ const tailLength = 4000
 export interface Gitea {
   readonly url: string
   /** Adds an account, and returns a token with these scopes. */
-  addUser(name: string, scopes: readonly string[]): Promise<string>
+  addUser(name: string, scopes: readonly string[], password?: string): Promise<string>
   call(token: string, method: string, route: string, body?: object): Promise<GiteaAnswer>
   stop(): Promise<void>
 }
@@ -29,11 +29,17 @@ export interface GiteaAnswer {
   readonly json: unknown
 }
 
-/** Looks in $GITEA_BIN if that is set, else on the PATH. Throws CONFIG_INVALID with installation advice. */
-function findGitea(): string {
+/** Looks in $GITEA_BIN if that is set, else on the PATH. */
+export function installedGitea(): string | undefined {
   const { GITEA_BIN: own = '', PATH: all = '' } = process.env
   const folders = own === '' ? all.split(path.delimiter) : [own]
-  const found = folders.map((folder) => path.resolve(folder, 'gitea')).find(existsSync)
+  return folders.map((folder) => path.resolve(folder, 'gitea')).find(existsSync)
+}
+
+/** Throws CONFIG_INVALID with installation advice. */
+function findGitea(): string {
+  const { GITEA_BIN: own = '' } = process.env
+  const found = installedGitea()
   if (found !== undefined) return found
   throw new CountersignError(
     'CONFIG_INVALID',
@@ -42,13 +48,15 @@ function findGitea(): string {
   )
 }
 
-export async function startGitea(): Promise<Gitea> {
+/** With `isProvider`, it offers OpenID Connect, at the one address where an issuer may have plain HTTP. */
+export async function startGitea({ isProvider = false } = {}): Promise<Gitea> {
   const program = findGitea()
   const directory = await mkdtemp(path.join(os.tmpdir(), 'countersign-gitea-'))
-  const [host = ''] = loopbackHosts(1)
+  const [host = ''] = isProvider ? [localHost] : loopbackHosts(1)
+  const port = isProvider ? await reservePort() : 3000
   const url = `http://${host}:${port}`
   const config = path.join(directory, 'app.ini')
-  await writeFile(config, configOf(directory, host))
+  await writeFile(config, configOf(directory, host, port, isProvider))
   const common = ['--config', config, '--work-path', directory]
   const env = { PATH: process.env['PATH'], HOME: directory, USER: os.userInfo().username }
   const child = spawn(program, [...common, 'web'], { env, stdio: ['ignore', 'pipe', 'pipe'] })
@@ -63,10 +71,10 @@ export async function startGitea(): Promise<Gitea> {
 
   const gitea: Gitea = {
     url,
-    async addUser(name, scopes) {
+    async addUser(name, scopes, given = randomBytes(16).toString('hex')) {
       const create = ['admin', 'user', 'create', '--username', name]
       const account = ['--email', `${name}@example.com`, '--must-change-password=false']
-      const password = ['--password', randomBytes(16).toString('hex')]
+      const password = ['--password', given]
       const token = ['--access-token', '--access-token-scopes', scopes.join(',')]
       const parameters = [...common, ...create, ...account, ...password, ...token]
       const { stdout } = await promisify(execFile)(program, parameters, { env })
@@ -108,7 +116,7 @@ async function answers(url: string): Promise<boolean> {
   return response?.ok === true
 }
 
-function configOf(directory: string, host: string): string {
+function configOf(directory: string, host: string, port: number, isProvider: boolean): string {
   return `RUN_MODE = prod
 RUN_USER = ${os.userInfo().username}
 ; Containers of CI often have no other account.
@@ -128,7 +136,7 @@ SQLITE_JOURNAL_MODE = WAL
 [security]
 INSTALL_LOCK = true
 [oauth2]
-ENABLED = false
+ENABLED = ${String(isProvider)}
 [actions]
 ENABLED = false
 [cron.update_checker]
