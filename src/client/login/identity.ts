@@ -19,12 +19,12 @@ type Claims = Readonly<Record<string, unknown>>
 export function identityIn(claims: Claims, login: LoginReaders): Identity {
   const email = emailIn(claims)
   // Entra sends no `email_verified`. Its optional `xms_edov` says that the owner of the address's domain is verified.
-  const isVouched = (claims['email_verified'] ?? claims['xms_edov']) === true
-  if (!isVouched && groupsClaimOf(login) === 'email')
-    throw refused(`The provider does not vouch for the address ${email}, so it admits nobody.`)
+  const isVerified = (claims['email_verified'] ?? claims['xms_edov']) === true
+  if (!isVerified && groupsClaimOf(login) === 'email')
+    throw refused(`The provider has not verified the address ${email}, so it admits nobody.`)
   return {
     email,
-    isVouched,
+    isVerified,
     account: accountIn(claims, login),
     groups: groupsIn(claims, login, email),
     issuedAtMs: Number(claims['iat']) * 1000,

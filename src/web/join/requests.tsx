@@ -89,7 +89,7 @@ export function JoinRequest({ rows }: { readonly rows: RequestGroup }) {
           <a class="button" href={linkTo(['add'], { id, code: shortCode })}>
             {rows.length > 1
               ? 'Compare the fingerprints and propose them'
-              : `${login?.isVouched === true ? 'Choose the groups' : 'Compare the fingerprint'} and propose it`}
+              : `${login?.isVerified === true ? 'Choose the groups' : 'Compare the fingerprint'} and propose it`}
           </a>
         )}
       </div>

@@ -20,7 +20,7 @@ interface Props {
 }
 
 export function ProposeLogin({ request, issuer, login, isContested }: Props) {
-  const { email, isVouched } = login
+  const { email, isVerified } = login
   const entries = useSettled(async () => {
     const lists = await Promise.all([
       nodeClient.list('/sys/groups/'),
@@ -32,7 +32,7 @@ export function ProposeLogin({ request, issuer, login, isContested }: Props) {
   const [isDone, setDone] = useState(false)
   const intro = (
     <>
-      {isVouched ? (
+      {isVerified ? (
         <p>
           {issuer} confirms that <strong>{email}</strong> logged in and asks to join as{' '}
           <strong>{request.person}</strong>. Go on only if you expect that colleague.
@@ -41,7 +41,7 @@ export function ProposeLogin({ request, issuer, login, isContested }: Props) {
         <>
           <p>
             Somebody logged in at {issuer} and asks to join as <strong>{request.person}</strong>.
-            The provider does not vouch for their address <strong>{email}</strong>. Ask them for the
+            The provider has not verified their address <strong>{email}</strong>. Ask them for the
             fingerprint, in person or in a call. Go on only if it is:
           </p>
           <p>
@@ -79,7 +79,7 @@ export function ProposeLogin({ request, issuer, login, isContested }: Props) {
           idToken: request.signed.idToken,
         }
         return isDone ? (
-          <ConfirmedKey.Provider value={isVouched ? request.keyId : undefined}>
+          <ConfirmedKey.Provider value={isVerified ? request.keyId : undefined}>
             <ProposalForm {...{ fixed, edits }} isFixed>
               {intro}
             </ProposalForm>

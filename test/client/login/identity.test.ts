@@ -17,8 +17,8 @@ await t.test('an identity has the address in lower case, and all groups', async 
   t.match(identityWith({ hd: 'corp.example' }, { groupsClaim: 'hd' }), { groups: ['corp.example'] })
 })
 
-await t.test('an address is vouched for only if the provider says so', async (t) => {
-  for (const [from, more, isVouched] of [
+await t.test('an address is verified only if the provider says so', async (t) => {
+  for (const [from, more, isVerified] of [
     ['Google', {}, true],
     ['Entra and Okta', { email_verified: undefined }, false],
     ['Entra with its optional claim', { email_verified: undefined, xms_edov: true }, true],
@@ -27,13 +27,13 @@ await t.test('an address is vouched for only if the provider says so', async (t)
     ['one that contradicts itself', { email_verified: false, xms_edov: true }, false],
     ['one that sends a text', { email_verified: 'false' }, false],
   ] as const)
-    t.equal(identityWith(more).isVouched, isVouched, from)
+    t.equal(identityWith(more).isVerified, isVerified, from)
 })
 
-await t.test('an address admits its holder only if it is vouched for', async (t) => {
+await t.test('an address admits its holder only if it is verified', async (t) => {
   const byAddress = { groupsClaim: 'email', groups: [claims.email] }
   t.ok(identityWith({}, byAddress))
-  t.throws(() => identityWith({ email_verified: false }, byAddress), /does not vouch/)
+  t.throws(() => identityWith({ email_verified: false }, byAddress), /has not verified/)
 })
 
 await t.test('the account follows the subject and the provider, and not the address', async (t) => {

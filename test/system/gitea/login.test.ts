@@ -1,4 +1,3 @@
-// @slow
 /** The login with a real Gitea as the provider: in Chromium, and from there on in the terminal. */
 import type { Page } from 'playwright-core'
 import t from 'tap'

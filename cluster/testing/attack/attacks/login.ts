@@ -130,7 +130,7 @@ async function asNode(scene: Scene): Promise<void> {
     record.noticed('an honest node', 'LOGIN_REFUSED', await handIn(scene, request))
     const { ops } = proposalOfLogin(
       openLoginRequest(request, actors.clusterId),
-      { email: emailOf('frank'), isVouched: true, account: 'login:frank' },
+      { email: emailOf('frank'), isVerified: true, account: 'login:frank' },
       [],
     )
     const values = Object.fromEntries(

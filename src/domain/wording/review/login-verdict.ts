@@ -22,7 +22,7 @@ export interface LoginHolder {
   /** In lower case. */
   readonly email: string
   /** False unless the provider says that it has verified the address. Its holder may have chosen it freely. */
-  readonly isVouched: boolean
+  readonly isVerified: boolean
   /** Names the holder at the provider, and stays when the address changes. */
   readonly account: string
 }
@@ -68,14 +68,14 @@ export const hasEmail = ({ accounts = [] }: Person): boolean =>
 
 export function confirmedBy(
   issuer: string,
-  { email, isVouched, account, issuedAtMs }: LoginHolder & { readonly issuedAtMs: number },
+  { email, isVerified, account, issuedAtMs }: LoginHolder & { readonly issuedAtMs: number },
   people: readonly Person[],
 ): Confirmed {
   const humans = people.filter(({ kind, status }) => kind === 'human' && status !== 'removed')
   return {
     issuer,
     email,
-    isVouched,
+    isVerified,
     account,
     owners: ownersOfLogin(people, { email, account }).map(({ id }) => id),
     unlinked: humans.filter((one) => !hasEmail(one)).map(({ id }) => id),
@@ -103,7 +103,7 @@ const compareText = "Approve only after you have compared the key's fingerprint 
 export function confirmedVerdict(
   { ops }: ProposeBody,
   { person, keyId }: LoginKey,
-  { issuer, email, isVouched, account, owners, unlinked, day }: Confirmed,
+  { issuer, email, isVerified, account, owners, unlinked, day }: Confirmed,
 ): LoginVerdict {
   if (owners.some((id) => id !== person)) {
     return unconfirmedVerdict(`${email} belongs to ${owners.join(' and ')}, who would count twice`)
@@ -117,8 +117,8 @@ export function confirmedVerdict(
     unlinked.length === 0
       ? ''
       : ` It could belong to a member who wants a second vote, because these have no address in the cluster: ${firstFew(unlinked, 5)}.`
-  if (!isVouched) {
-    const text = `Somebody logged in at ${issuer} on ${day} to add the key of ${person}, but the provider does not vouch for their address ${email}. ${compareText}${doubt}`
+  if (!isVerified) {
+    const text = `Somebody logged in at ${issuer} on ${day} to add the key of ${person}, but the provider has not verified their address ${email}. ${compareText}${doubt}`
     return { text: escapeLine(text) }
   }
   const text = `${issuer} confirms that ${email} logged in on ${day} to add the key of ${person}. Approve only if that is the address of a new colleague whom you expect.${doubt}`

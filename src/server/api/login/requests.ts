@@ -100,7 +100,7 @@ class LoginRequests {
 
   async #verified(request: OpenedLoginRequest): Promise<Kept> {
     const { node, logins, wallMs } = this.#options
-    const { issuer, email, isVouched, account, owners, issuedAtMs } = await logins.verify(
+    const { issuer, email, isVerified, account, owners, issuedAtMs } = await logins.verify(
       request.signed.idToken,
       request,
     )
@@ -114,7 +114,7 @@ class LoginRequests {
     }
     const notAfter = Math.min(issuedAtMs, wallMs()) + limits.lifeMsMax
     if (notAfter <= wallMs()) throw new CountersignError('EXPIRED', 'The request has expired.')
-    return { ...request, issuer, login: { email, isVouched, account }, notAfter }
+    return { ...request, issuer, login: { email, isVerified, account }, notAfter }
   }
 
   #keep(added: Kept): void {

@@ -45,7 +45,7 @@ await t.test('the key is confirmed only if its holder gets the address, alone', 
   const confirmed = {
     issuer: 'https://login.example',
     email: 'dana@corp.example',
-    isVouched: true,
+    isVerified: true,
     account: 'login:1',
     owners: [],
     unlinked: [],
@@ -53,8 +53,11 @@ await t.test('the key is confirmed only if its holder gets the address, alone', 
   }
   t.match(confirmedVerdict(usual, asked, confirmed), { keyId, text: /confirms that dana@corp/ })
   t.notMatch(confirmedVerdict(usual, asked, confirmed).text, 'second vote')
-  const unvouched = confirmedVerdict(usual, asked, { ...confirmed, isVouched: false })
-  t.match(unvouched, { keyId: undefined, text: /does not vouch .* compared the key's fingerprint/ })
+  const unverified = confirmedVerdict(usual, asked, { ...confirmed, isVerified: false })
+  t.match(unverified, {
+    keyId: undefined,
+    text: /has not verified .* compared the key's fingerprint/,
+  })
   const other = confirmedVerdict(usual, asked, { ...confirmed, account: 'login:2' })
   t.match(other, { keyId: undefined, text: /would not get the account login:2/ })
   const twice = confirmedVerdict(usual, asked, { ...confirmed, owners: ['bob'] })

@@ -220,14 +220,14 @@ await t.test('another address neither outlives a removal nor joins again', async
   t.match(await (await logIn(provider, place, 'frank@corp.example')).text(), 'who is removed')
 })
 
-await t.test('an address that is not vouched for reads, and spares no fingerprint', async (t) => {
+await t.test('an address that is not verified reads, and spares no fingerprint', async (t) => {
   // Entra sends up to 200 groups.
   const groups = ['engineering', ...Array.from({ length: 199 }, () => crypto.randomUUID())]
   provider.accounts.set('ida@corp.example', { email_verified: false, groups })
   t.equal(await read(await cookieOf('ida@corp.example')), 200)
   t.equal(await handIn(await requestOf('ida', 'ida@corp.example')), '{"rivals":[]}')
   const review = await printed('show', await propose('person', 'add', 'ida'), '--as=bob')
-  t.match(review, /Ask ida whether .* does not vouch for their address ida@corp.example/)
+  t.match(review, /Ask ida whether .* has not verified their address ida@corp.example/)
   t.notMatch(review, 'confirms')
 })
 
