@@ -67,6 +67,8 @@ let lastEventMs = performance.now()
 /** Selects from the live state, and rerenders when the selected value or object changes. */
 export const useLive = live.use
 
+export const currentLive = live.get
+
 /** Counts the redactions and restrictions that have reached this tab. */
 export const useHidings = (): number => useLive(() => hidings)
 

@@ -205,16 +205,17 @@ await t.test('what moves while it is read is not signed, and the rest is', async
   await page.getByText('50 → 6000').waitFor()
 })
 
-await t.test('a lost connection stops the batch, and a second click goes on', async (t) => {
+await t.test('a batch goes on after a lost message and a lost answer', async (t) => {
   const harness = shop()
   const ids = ['cart', 'mail', 'stock'].map((service) => setting(harness, service))
   const { page } = await onPhone(t, harness, '/review')
   let sent = 0
-  await page.route('**/messages', (route) => (++sent === 2 ? route.abort() : route.continue()))
+  await page.route('**/messages', async (route) => {
+    sent += 1
+    if (sent === 4) await route.fetch()
+    await (sent === 2 || sent === 4 ? route.abort() : route.continue())
+  })
   await button(page, 'Sign: approve 3 of 3').click()
-  await page.getByText('Approved 1 of 3. See above').waitFor()
-  t.same(approvedByCarol(harness, ids), [true, false, false])
-  await button(page, 'Sign: approve 2 of 3').click()
   await page.getByText('Approved 3 of 3.').waitFor()
   t.same(
     ids.map((id) => harness.change(id).decisions.length),

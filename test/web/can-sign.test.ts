@@ -154,6 +154,6 @@ await t.test('a new key is led through its registration, and then is too new', a
   t.match(await page.locator('.signed-code').innerText(), /^Fingerprint of this change/)
   await page.getByRole('dialog').getByLabel('Reason').fill('Not today')
   await button(page, 'Sign: reject').click()
-  await says(page, /^Signed\. The change is/)
+  await says(page, /^Signed\. Your rejection/)
   t.match(harness.change(changeId).decisions, [{ person: 'dave', counts: true }])
 })

@@ -138,9 +138,8 @@ await t.test('a comment whose answer is lost is not written twice', async (t) =>
   })
   await page.getByLabel('Ask or answer').fill('Why?')
   await click(page, 'Sign and send')
-  await page.getByText('This node does not answer.').waitFor()
+  await page.getByText('It may have been signed').waitFor()
   await page.unroute('**/messages')
-  await click(page, 'Sign and send')
   await page.getByText('Your comment is recorded.').waitFor()
   t.equal(harness.change(changeId).comments?.length, 1)
 })
@@ -166,7 +165,7 @@ await t.test('no form keeps waiting for a node that lost contact while it sent',
     for (const button of buttons) await click(page, button)
     await sent
     await status.close()
-    await page.getByText('your signature, which may still count').waitFor()
+    await page.getByText('It may have been signed').waitFor()
     t.equal(await page.getByText('Signing …').count(), 0, view)
   }
 })

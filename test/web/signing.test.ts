@@ -54,14 +54,22 @@ await t.test(
     await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
     const state = () => harness.machine.reads.change(changeId)
     const steps = [
-      ['Pause', { state: 'ACTIVE', rollout: { state: 'paused', paused: { by: ['dave'] } } }],
-      ['Resume', { state: 'ACTIVE', rollout: { state: 'running' } }],
-      ['Roll back', { state: 'ROLLED_BACK' }],
+      [
+        'Pause',
+        { state: 'ACTIVE', rollout: { state: 'paused', paused: { by: ['dave'] } } },
+        'You have paused the rollout.',
+      ],
+      [
+        'Resume',
+        { state: 'ACTIVE', rollout: { state: 'running' } },
+        'You have resumed the rollout.',
+      ],
+      ['Roll back', { state: 'ROLLED_BACK' }, 'It took effect. The change is rolled back.'],
     ] as const
-    for (const [word, expected] of steps) {
+    for (const [word, expected, said] of steps) {
       await page.getByRole('button', { name: word, exact: true }).press('Enter')
       await page.getByRole('button', { name: `Sign: ${word.toLowerCase()}` }).press('Enter')
-      await page.getByText(/^Signed\. The change is/).waitFor()
+      await page.getByText(`Signed. ${said}`).waitFor()
       await page.getByRole('button', { name: word, exact: true }).waitFor({ state: 'detached' })
       t.match(state(), expected, word)
     }

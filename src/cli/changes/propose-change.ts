@@ -268,6 +268,11 @@ async function throwConflict(
   compose: () => Promise<ComposedChange>,
 ): Promise<never> {
   const error = CountersignError.from(thrown)
+  if (error.code === 'UNKNOWN_OUTCOME') {
+    // Its author has not seen the id yet.
+    const next = `Find out before you run it again: countersign show ${shortId(shown.message.body.changeId)}`
+    throw withAdvice(error, next, 'No answer came in time, so it may have been proposed.')
+  }
   if (!conflictCodes.has(error.code)) throw withLastsAdvice(error)
   const lines = await compose()
     .then((now) => movedLines(client, shown, now))

@@ -12,7 +12,6 @@ import { Folders, missingReason } from '../changes/change-header.js'
 import { Checks } from '../changes/checks.js'
 import { setbacks } from '../changes/concerns.js'
 import { furtherTerms, PlannedWrites, TermLine, termRows } from '../changes/conditions.js'
-import { resultText } from '../changes/decide.js'
 import { Differences } from '../changes/differences.js'
 import { Objections } from '../changes/objections.js'
 import { VersionList } from '../changes/previous-versions.js'
@@ -96,7 +95,7 @@ export function ChangeInBatch({ shown, first, person, result }: Props) {
 
 /** What the approval will do, or what has come of it. */
 function Effect({ shown, person, result }: Omit<Props, 'first'>) {
-  if (result?.kind === 'signed') return <Notice tone="good">{resultText(result.result)}</Notice>
+  if (result?.kind === 'signed') return <Notice tone="good">{result.text}</Notice>
   if (result?.kind === 'moved') {
     return <Notice tone="bad">Not signed. {whyUnsigned(shown, result.now, person)}</Notice>
   }

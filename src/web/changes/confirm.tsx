@@ -11,6 +11,7 @@ import {
   meaningOf,
   movedSince,
   pathText,
+  plainWords,
   questionOf,
   rulesText,
   shownReport,
@@ -24,7 +25,7 @@ import { coverageText } from '../../domain/risk/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import type { Failure } from '../http.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
-import type { Signer, Submitted } from '../keys/signer.js'
+import type { Signer } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Unbroken } from '../parts/diff-line.js'
 import { Field, Notice, submitTo } from '../parts/layout.js'
@@ -39,7 +40,7 @@ import { Differences } from './differences.js'
 import { NodeWarnings, Objections } from './objections.js'
 import { useRollbackWrites } from './old-values.js'
 import type { OpenedChange } from './open-answer.js'
-import { actionLabel, signShown } from './sign-shown.js'
+import { actionLabel, signShown, type Signed } from './sign-shown.js'
 import { useSignatory, useSignatoryText } from './signatory.js'
 import { Timing } from './timing.js'
 import { isAgainstTrial, Trials } from './trials.js'
@@ -58,8 +59,8 @@ interface ConfirmProps {
   readonly signer: Signer
   /** A comment that was typed in an earlier dialog and not signed. */
   readonly comment: string
-  /** `result` is null if nothing was signed. `kept` is the typed comment, unless it was discarded. */
-  readonly close: (result: Submitted | null, kept: string) => void
+  /** `outcome` says what was signed, or why not, and is null for a cancel. `kept` is the typed comment, unless it was discarded. */
+  readonly close: (outcome: string | null, kept: string) => void
   /** Closes the dialog to review the current state of the change, keeping the comment. */
   readonly onReview: (now: OpenedChange, comment: string) => void
 }
@@ -97,17 +98,20 @@ export function Confirm({ action, shown, latest, signer, comment, close, onRevie
     setFailure(null)
     const { effect } = predicted.current
     const { notAfter } = signatory
+    const typed = written()
     const signed = await signShown({
       action,
       shown,
       signer,
-      comment: written(),
+      comment: typed,
       logTimeMs,
       notAfter,
       effect,
     })
     setSending(false)
-    if (signed.kind === 'signed') close(signed.result, '')
+    if (signed.kind === 'signed') close(signed.text, '')
+    // The dialog can be closed while the page finds out what became of the signature.
+    else if (dialog.current?.open !== true) close(whyNotSigned(signed), typed)
     else if (signed.kind === 'moved') setRead(signed.now)
     else setFailure(signed.failure)
   }
@@ -210,6 +214,12 @@ export function Confirm({ action, shown, latest, signer, comment, close, onRevie
       </form>
     </dialog>
   )
+}
+
+function whyNotSigned(signed: Exclude<Signed, { kind: 'signed' }>): string {
+  return signed.kind === 'moved'
+    ? 'Your signature does not count, because the change has moved on.'
+    : plainWords(signed.failure.message)
 }
 
 function Subject({ action, shown }: Pick<ConfirmProps, 'action' | 'shown'>) {

@@ -2,7 +2,6 @@ import { useEffect, useState } from 'preact/hooks'
 import { isOpen } from '../../core/approval/index.js'
 import {
   consequenceOf,
-  meaningOf,
   possibleActions,
   shownState,
   type ChangeAction,
@@ -11,7 +10,7 @@ import type { ChangeView } from '../../domain/queries/index.js'
 import { useLinkedReview } from '../batch/review-linked.js'
 import { Promote, UndoLink } from '../follow-ups/links.js'
 import { CannotSign, useKeyObstacle, useObstacles } from '../keys/can-sign.js'
-import { useSigner, type Submitted } from '../keys/signer.js'
+import { useSigner } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
 import { linkTo } from '../routes.js'
 import { commentFieldId, useMayComment } from './comment-form.js'
@@ -123,10 +122,10 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
         <Confirm
           {...pending}
           {...{ signer, latest, comment }}
-          close={(result, kept) => {
+          close={(outcome, kept) => {
             setPending(null)
             setComment(kept)
-            setDone(result && (routineResultText(pending) ?? resultText(result)))
+            setDone(outcome)
           }}
           onReview={(now, written) => {
             setPending(null)
@@ -210,16 +209,4 @@ function NextChange({ change }: { readonly change: ChangeView }) {
       Propose again
     </a>
   )
-}
-
-/** The state in the answer would call an end a rollback, and a suspended approval active. */
-function routineResultText({ action, shown }: PendingAction): string | undefined {
-  return meaningOf(action, shown.change) === action ? undefined : 'Signed.'
-}
-
-export function resultText({ state, activatedAt }: Submitted): string {
-  if (activatedAt !== undefined) return 'Signed. It took effect.'
-  const outcome =
-    state === undefined ? '' : ` The change is ${state.toLowerCase().replaceAll('_', ' ')}.`
-  return `Signed.${outcome}`
 }

@@ -23,6 +23,7 @@ import { send, type Signer, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
 import { changePath, openAnswer, type OpenedChange } from './open-answer.js'
 import { checkTexts } from './secret-texts.js'
+import { signedText } from './signed-text.js'
 
 interface Signing {
   readonly action: ChangeAction
@@ -42,7 +43,8 @@ interface Signing {
 }
 
 export type Signed =
-  | { readonly kind: 'signed'; readonly result: Submitted }
+  /** `text` says what was signed, and what it did. */
+  | { readonly kind: 'signed'; readonly text: string }
   /** The signature had no effect, because the change is not what was shown any more. */
   | { readonly kind: 'moved'; readonly now: OpenedChange }
   | { readonly kind: 'failed'; readonly failure: Failure }
@@ -74,7 +76,12 @@ export async function signShown(signing: Signing, node: NodeCalls = thisNode): P
   }
   const { nextSeq } = now.value.change
   const sent = await submit(signing, nextSeq, node)
-  if (sent.kind === 'ready') return { kind: 'signed', result: sent.value }
+  if (sent.kind === 'ready') {
+    const { effect } = consequenceOf(action, now.value, signing.signer.person, momentText)
+    return { kind: 'signed', text: signedText({ action, before: now.value, effect }, sent.value) }
+  }
+  // What has moved may then be the effect of this very signature.
+  if (sent.failure.code === 'UNKNOWN_OUTCOME') return sent
   // If the change was modified between the two calls, report that: it explains more than the refusal.
   const after = await readNow(signing, node)
   return after.kind === 'ready' && isMoved(signing, after.value)

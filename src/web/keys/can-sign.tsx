@@ -3,6 +3,7 @@ import { outageText } from '../nodes/majority.js'
 import { Notice } from '../parts/layout.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
+import { useIsUnanswered } from './deliver.js'
 import { keyLink } from './key-link.js'
 import { useKeyStatus } from './key-status.js'
 import {
@@ -14,13 +15,21 @@ import {
 } from './obstacles.js'
 import { useSigner } from './signer.js'
 
+/** A second signature could repeat the first. */
+const unanswered: Obstacle = {
+  kind: 'cluster',
+  text: 'You can sign again once this page has found out whether your last signature counts.',
+}
+
 /** Returns a function that tells why an act cannot be signed now. It returns null if the act can be signed. */
 export function useObstacles(): (act: Act, change?: SignedChange) => Obstacle | null {
   const outage = useLive(outageText)
   const status = useKeyStatus()
   const ofKey = useKeyObstacle()
+  const isUnanswered = useIsUnanswered()
   return (act, change) => {
     if (outage !== null) return { kind: 'cluster', text: `You cannot sign now. ${outage}` }
+    if (isUnanswered) return unanswered
     return ofKey ?? (status.kind === 'registered' ? actObstacle(status, act, change) : null)
   }
 }
@@ -38,16 +47,16 @@ export function useKeyObstacle(): Obstacle | null {
   return keyObstacle(status, signer.person)
 }
 
-/** Reports whether a signature is on its way to a node that can answer only after its timeout. */
+/** Reports whether a signature is on its way, and its answer is lost or late. */
 export const isStuckBy = (obstacle: Obstacle | null, isSending: boolean): boolean =>
   isSending && obstacle?.kind === 'cluster'
 
-/** Stands in for the answer while `isStuckBy` holds, so that nobody has to wait for the timeout. */
+/** Stands in for the answer while `isStuckBy` holds. */
 export function Unconfirmed() {
   return (
-    <Notice tone="bad">
-      The node lost contact before it confirmed your signature, which may still count. Check that
-      before you sign again.
+    <Notice tone="warn">
+      It may have been signed, but the answer has not arrived. This page is finding out, so do not
+      sign it again elsewhere.
     </Notice>
   )
 }

@@ -1,9 +1,9 @@
 import type { Composed } from '../../client/api/in-browser.js'
 import { previewBytes } from '../../core/signing/index.js'
 import type { PreviewAnswer } from '../../server/api/admin/index.js'
-import type { Settled } from '../http.js'
+import { postJson, type Settled } from '../http.js'
 import { unlocking } from './read-token.js'
-import { post, signed, type Signer } from './signer.js'
+import { signed, withSigned, type Signer } from './signer.js'
 
 /** The person has not confirmed yet, so the signature is one that nodes accept only for a preview. */
 export function preview(
@@ -11,5 +11,7 @@ export function preview(
   signer: Signer,
 ): Promise<Settled<PreviewAnswer>> {
   const signing = signed(message, signer, previewBytes)
-  return unlocking(signer, () => post<PreviewAnswer>('/previews', signing, message))
+  return unlocking(signer, () =>
+    withSigned(signing, message, (body) => postJson<PreviewAnswer>('/previews', body)),
+  )
 }

@@ -2,8 +2,9 @@
 import { CountersignError } from '../../base/errors.js'
 import type { Composed } from '../../client/api/in-browser.js'
 import { envelopeToJson, pae, toBase64, type Json } from '../../core/signing/index.js'
-import { failureOf, postJson, type Settled } from '../http.js'
+import { failureOf, type Settled } from '../http.js'
 import { createState } from '../state.js'
+import { deliver, type Submitted } from './deliver.js'
 import { signWithPasskey, type Passkey } from './passkey.js'
 
 export type Signer = Holder & (BrowserKey | AuthenticatorKey)
@@ -123,12 +124,7 @@ function settled(request: IDBRequest): Promise<unknown> {
   })
 }
 
-export interface Submitted {
-  readonly changeId?: string
-  readonly state?: string
-  readonly index: number
-  readonly activatedAt?: number
-}
+export type { Submitted }
 
 /** Signs a message. `coveredBy` transforms the bytes before signing. Rejects if a passkey is not touched. */
 export async function signed(
@@ -149,14 +145,16 @@ export async function signatureOf(
     : signWithPasskey(passkey, bytes)
 }
 
-export async function send(message: Composed<object>, signer: Signer): Promise<Settled<Submitted>> {
-  return post('/messages', signed(message, signer), message)
+/** Every message that the page signs for the log goes through here. */
+export function send(message: Composed<object>, signer: Signer): Promise<Settled<Submitted>> {
+  return withSigned(signed(message, signer), message, (body) => deliver(message, body))
 }
 
-export async function post<T>(
-  route: string,
+/** Calls `post` with the body of a request, once the message is signed. */
+export async function withSigned<T>(
   signing: Promise<Json>,
   { detached }: Composed<object>,
+  post: (body: object) => Promise<Settled<T>>,
 ): Promise<Settled<T>> {
   let envelope: Json
   try {
@@ -164,5 +162,5 @@ export async function post<T>(
   } catch (thrown) {
     return { kind: 'failed', failure: failureOf(thrown) }
   }
-  return postJson<T>(route, { envelope, detached: detached.map(toBase64) })
+  return post({ envelope, detached: detached.map(toBase64) })
 }

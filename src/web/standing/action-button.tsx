@@ -21,9 +21,9 @@ export function ActionButton({
   const signer = useSigner()
   const { attempt, isBusy, failure } = useAttempt()
   const [shown, setShown] = useState<OpenedChange | null>(null)
-  const [isSigned, setSigned] = useState(false)
+  const [outcome, setOutcome] = useState<string | null>(null)
   if (signer === null) return null
-  if (isSigned) return <p role="status">Your request is signed.</p>
+  if (outcome !== null) return <p role="status">{outcome}</p>
   const open = async (): Promise<void> => {
     const found = valueIn(
       await readOpened({ changeId, clusterId: signer.clusterId }, signer.person),
@@ -43,9 +43,9 @@ export function ActionButton({
           latest={shown}
           signer={signer}
           comment=""
-          close={(result) => {
+          close={(text) => {
             setShown(null)
-            setSigned(result !== null)
+            setOutcome(text)
           }}
           onReview={() => location.assign(linkTo(['changes', changeId]))}
         />
