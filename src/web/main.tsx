@@ -8,6 +8,7 @@ import { watchLog } from './audit-log/watched-log.js'
 import { findExamplePeople } from './example/example-people.js'
 import { readWith, usePrivateRefusals } from './http.js'
 import { trackScrollPositions } from './scroll-position.js'
+import { isShutOut, useKeyStatus } from './keys/key-status.js'
 import { readToken, useHasToken } from './keys/read-token.js'
 import { recallSigner } from './keys/signer.js'
 import { resumeLogin, useFollowedLogin, useLogin } from './login/login.js'
@@ -72,7 +73,8 @@ function Page() {
   useFollowedLogin(refusals)
   // Only a private cluster has a login.
   const isPrivate = refusals > 0 || issuer !== undefined
-  const isRefused = isPrivate && !hasToken && email === undefined && !openViews.includes(route.view)
+  const isAnonymous = isPrivate && !hasToken && email === undefined
+  const isRefused = (isShutOut(useKeyStatus()) || isAnonymous) && !openViews.includes(route.view)
   const hasState = useLive(({ nodeState }) => nodeState !== null)
   const revision = useMemo(
     () => (hasState ? currentRevision() : Infinity),

@@ -7,6 +7,8 @@ import t from 'tap'
 import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js'
 import { splitAddress } from '../../src/base/address.js'
 import { faultsOf, visit } from './browser.js'
+import { checkEveryScreen } from './every-screen.js'
+import { keyActive, openKey } from './signing-harness.js'
 
 const initOptions = () => Promise.resolve(['--example', '--private'])
 const stage = await ProcessCluster.open({ nodes: 1, initOptions })
@@ -66,7 +68,8 @@ for (const [person, address, key] of [
 ] as const) {
   await t.test(`somebody joins with a ${key}, and then reads`, async (t) => {
     const words = ['invite', person, '--group=operators', '--no-wait']
-    const { page } = await visit(t, `${address}#/join/${await as('alice', 'invitation', ...words)}`)
+    const invitation = await as('alice', 'invitation', ...words)
+    const { page } = await visit(t, `${address}#/join/${invitation}`)
     const devtools = await page.context().newCDPSession(page)
     await devtools.send('WebAuthn.enable')
     await devtools.send('WebAuthn.addVirtualAuthenticator', {
@@ -89,5 +92,33 @@ for (const [person, address, key] of [
     }
     await page.goto(`${address}#/changes/${changeId}`)
     await t.resolves(page.getByRole('heading', { name: 'Raise it' }).waitFor())
+    if (key === 'passkey') return
+
+    await t.test('their open tab follows their removal', async (t) => {
+      const removal = await as('alice', 'changeId', 'person', 'remove', person)
+      for (const who of ['bob', 'carol']) await as(who, 'changeId', 'approve', removal)
+      await page.getByText('Your key has been revoked, so you cannot read it').waitFor()
+      t.notMatch(await page.content(), /Raise it|\/prod\/limit/)
+      await checkEveryScreen(t, page, 'removed')
+      await page.getByRole('link', { name: 'Go to your key' }).click()
+      await page.locator('.key-held').getByText('revoked', { exact: true }).waitFor()
+      await page.goto(`${address}#/join/${invitation}`)
+      await page.getByRole('heading', { name: 'Join the cluster' }).waitFor()
+      await page.getByText('Your key has been revoked.').waitFor()
+      t.notMatch(await page.content(), 'You have joined')
+    })
   })
 }
+
+await t.test('a suspended member stops reading in an open tab', async (t) => {
+  const { page } = await visit(t, byAddress)
+  await openKey(page, path.join(stage.directory, 'people', 'agent.key.pem'))
+  await keyActive(page)
+  await page.goto(`${byAddress}#/changes/${changeId}`)
+  const title = page.getByRole('heading', { name: 'Raise it' })
+  await title.waitFor()
+  const suspension = await as('alice', 'changeId', 'person', 'suspend', 'agent')
+  for (const who of ['bob', 'carol']) await as(who, 'changeId', 'approve', suspension)
+  await page.getByText('agent is suspended, so you cannot read it').waitFor()
+  t.notMatch(await page.content(), /Raise it|\/prod\/limit/)
+})

@@ -16,7 +16,7 @@ import { useAttempt } from '../settled.js'
 import { Acknowledge } from './acknowledge.js'
 import { useKeyObstacle } from './can-sign.js'
 import { keyRequestOf } from './key-request.js'
-import { useKeyStatus } from './key-status.js'
+import { isShutOut, useKeyStatus } from './key-status.js'
 import { unlockReading } from './read-token.js'
 import { forgetSigner, keepSigner, takeSigner, type Signer } from './signer.js'
 
@@ -24,7 +24,8 @@ export function BrowserKey({ signer }: { readonly signer: Signer }) {
   const status = useKeyStatus()
   const obstacle = useKeyObstacle()
   const known = status.kind === 'registered' ? status : undefined
-  const isDue = known?.standing.state === 'pending' || status.kind === 'unreadable'
+  const isDue =
+    known?.standing.state === 'pending' || (status.kind === 'unreadable' && !isShutOut(status))
   const { passkey } = signer
   const { attempt, failure } = useAttempt()
   const remove = (): void => {

@@ -30,6 +30,13 @@ export function useKeyStatus(): KeyStatus {
   return known.use((last) => (last !== null && last.keyId === keyId ? last.status : checking))
 }
 
+/** Reports whether a private cluster has refused to be read with this key. */
+export function isShutOut(status: KeyStatus): boolean {
+  if (status.kind === 'unreadable') return status.failure.details?.isPrivate === true
+  if (status.kind !== 'registered') return false
+  return status.standing.state === 'revoked' && status.person === undefined
+}
+
 /** Keeps `useKeyStatus` current. The shell renders it once. */
 export function FollowKey(): null {
   const signer = useSigner()
@@ -59,7 +66,8 @@ export async function refreshKeyStatus(signer: Signer): Promise<void> {
     const { keyId, person } = next
     next = null
     const status = await fetchKeyStatus(keyId, person)
-    const isKept = status.kind === 'unreadable' && known.get()?.keyId === keyId
+    const isKept =
+      status.kind === 'unreadable' && !isShutOut(status) && known.get()?.keyId === keyId
     if (!isKept) known.set({ keyId, status })
   }
   isFetching = false
@@ -88,9 +96,10 @@ async function fetchKeyStatus(keyId: string, person: string): Promise<KeyStatus>
   }
 }
 
-/** A private cluster shows a key to everybody, but not its owner. A pending key cannot read yet, nor a passkey before a touch. */
+/** A private cluster shows a key to everybody, but not its owner. A pending or revoked key cannot read, nor a passkey before a touch. */
 function isExpected({ details }: Failure, { state }: KeyStanding): boolean {
-  return details?.isPrivate === true && (state === 'pending' || details.why === undefined)
+  if (details?.isPrivate !== true) return false
+  return state === 'pending' || state === 'revoked' || details.why === undefined
 }
 
 /** Returns the id of an open change that writes the key's document. */

@@ -1,17 +1,34 @@
 import { useState } from 'preact/hooks'
 import { keyLink } from '../keys/key-link.js'
+import { isShutOut, useKeyStatus } from '../keys/key-status.js'
 import { unlockReading } from '../keys/read-token.js'
 import { useSigner } from '../keys/signer.js'
 import { LoginButton } from '../login/login-button.js'
 import { useLogin } from '../login/login.js'
 import { failureOf, type Failure } from '../http.js'
 import { FailureNote } from '../parts/answered.js'
-import { PageHeader } from '../parts/layout.js'
+import { Notice, PageHeader } from '../parts/layout.js'
 
 /** Stands in for the views that a private cluster refuses to a visitor without a login or a token. */
 export function PrivateCluster() {
   const [signer, { issuer }] = [useSigner(), useLogin()]
   const [failure, setFailure] = useState<Failure | null>(null)
+  const key = useKeyStatus()
+  if (isShutOut(key)) {
+    const why = key.kind === 'unreadable' ? key.failure.details?.why : undefined
+    return (
+      <>
+        <PageHeader title="This cluster is private" />
+        <div class="stack">
+          <Notice tone="warn">
+            {why ?? 'Your key has been revoked'}, so you cannot read it with this key.{' '}
+            <a href={keyLink()}>Go to your key</a>
+          </Notice>
+          <LoginButton />
+        </div>
+      </>
+    )
+  }
   return (
     <>
       <PageHeader title="This cluster is private" />
