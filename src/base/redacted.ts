@@ -18,3 +18,6 @@ export function isRedactedContent(
 
 /** Stands for a title or a path that the reader may not see. */
 export const restrictedText = '(restricted)'
+
+/** The group that may still read a redacted change. */
+export const auditorsGroup = 'auditors'

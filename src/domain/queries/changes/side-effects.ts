@@ -20,6 +20,7 @@ import {
   stillRestsOn,
 } from '../../../core/state-machine/rollback/rests-on.js'
 import { grantInForce } from '../../../core/state-machine/rollback/grant.js'
+import { warnOfLastAuditor } from './auditor-warnings.js'
 import { warnOfFlags } from './flag-warnings.js'
 import { warnOfSchemas } from './schema-warnings.js'
 import { warnOfOldSecrets } from './secret-warnings.js'
@@ -52,6 +53,7 @@ export function warnOfSideEffects(
   const dependents = target === undefined ? [] : findDependents(state, target)
   const warnings = [
     ...describeWidenings(widenings),
+    ...warnOfLastAuditor(state, ops),
     ...(dependents.length === 0
       ? []
       : [
