@@ -362,7 +362,7 @@ const changing: CommandRows = {
   },
   redact: {
     summary: "propose to withhold a past change's content, such as a pasted secret",
-    examples: ['redact b634 --as alice --reason "It has a password"'],
+    examples: ['redact b634 --as alice --reason "It has a password" --seal /prod/shop/password'],
     load: () => import('./changes/redact.js'),
   },
   stage: {

@@ -5,6 +5,7 @@ import type { Page } from 'playwright-core'
 import t from 'tap'
 import { ProcessCluster } from '../../cluster/testing/harness/process-cluster.js'
 import { generateIdentity, openRevision, openSealedJson } from '../../src/client/api/index.js'
+import { partOf } from '../../src/core/approval/index.js'
 import { json, person } from '../support/state-machine/harness.js'
 import { picture, visit } from './browser.js'
 import { checkEveryScreen } from './every-screen.js'
@@ -196,36 +197,92 @@ await t.test('a rollback is undone', async (t) => {
 const isRedacted = async (changeId: string): Promise<boolean> =>
   !JSON.stringify(await stage.countersign('show', changeId, '--as', 'bob')).includes('pasted')
 
-await t.test('a redaction first writes again what is still in use', async (t) => {
+async function tabOf(name: string, view: string): Promise<Page> {
+  const { page: tab } = await visit(t, new URL('/', page.url()).href, { width: 1280 })
+  await openKey(tab, path.join(stage.directory, 'people', `${name}.key.pem`))
+  await tab.getByText(`This browser signs as ${name}`).waitFor()
+  await tab.goto(new URL(`#${view}`, page.url()).href)
+  return tab
+}
+
+await t.test('a pasted value is replaced and redacted in one round of approvals', async (t) => {
   const auditors = { name: 'auditors', purpose: '', members: ['carol'] }
   await carry('Auditors', { '/sys/groups/auditors': auditors })
   const mistake = await carry('A pasted note', {
     '/prod/a/note': 'pasted',
     '/prod/a/size': 1,
   })
-  await carry('Take the note out', { '/prod/a/note': 'gone' })
   await openChange(page, mistake)
   await link(page, 'Redact …').click()
   await page.getByText('only auditors can read').waitFor()
   await page.getByLabel('Reason').fill('It has a name.')
   await button(page, 'Preview').click()
-  await link(page, 'Replace /prod/a/size …').waitFor()
-  t.equal(await link(page, 'Replace /prod/a/note …').count(), 0, 'that one is replaced already')
+  await page.getByLabel('Replace /prod/a/note').check()
   await checkEveryScreen(t, page, 'redact')
-  await button(page, 'Keep these, and go on').click()
-  await page.getByText('Step 1 of 2.').waitFor()
-  await button(page, 'Preview').click()
-  await button(page, 'Sign and propose').click()
-  await page.getByText('Last step.').waitFor()
-  await picture(page, 'redact-last')
+  await button(page, 'Go on').click()
+  await page.getByText('Step 1 of 3.').waitFor()
+  t.notMatch(await page.locator('.propose').innerHTML(), 'pasted')
+  await picture(page, 'redact-replace')
+  await page.getByLabel('Text', { exact: true }).check()
+  await page.getByLabel('New value').fill('gone')
+  for (const next of ['Step 2 of 3.', 'Last step.']) {
+    await button(page, 'Preview').click()
+    await button(page, 'Sign and propose').click()
+    await page.getByText(next).waitFor()
+  }
   const redaction = await propose(page)
   const { dependsOn = [], rationale } = await signed(redaction)
   t.equal(rationale, 'It has a name.')
-  t.equal(dependsOn.length, 1)
+  t.equal(dependsOn.length, 2)
+  const parts = partOf(redaction)?.all ?? []
+  await stage.countersign('approve', ...parts, '--as', 'bob', '--yes')
   t.notOk(await isRedacted(mistake))
-  for (const changeId of [...dependsOn, redaction]) await approveAs(changeId)
+
+  const auditor = await tabOf('carol', `/changes/${redaction}`)
+  await link(auditor, 'Review all 3 parts').click()
+  await button(auditor, 'Sign: approve 1 of 3').waitFor()
+  for (const box of await auditor.getByRole('checkbox').all()) await box.check()
+  await picture(auditor, 'redact-review')
+  await button(auditor, 'Sign: approve 3 of 3').click()
+  await auditor.getByText('Approved 3 of 3.').waitFor()
+  await stage.settled()
   t.ok(await isRedacted(mistake))
+  t.match(await valueAt('/prod/a/note'), { value: 'gone' })
   t.match(await valueAt('/prod/a/size'), { value: 1 })
+
+  await t.test('an auditor still reads it, with its receipt', async (t) => {
+    await openChange(auditor, mistake)
+    t.match(await mainText(auditor), /A pasted note.*"pasted"/s)
+    await picture(auditor, 'redacted-as-auditor')
+    await auditor.goto(new URL('#/value?path=/prod/a/note', page.url()).href)
+    const row = auditor.getByRole('listitem').filter({ hasText: 'A pasted note' })
+    await row.getByText('"pasted"').waitFor()
+    const saved = auditor.waitForEvent('download')
+    await button(row, 'Download receipt').click()
+    t.match((await saved).suggestedFilename(), mistake.slice(0, 8))
+  })
+
+  await t.test('the others are offered nothing that would be refused', async (t) => {
+    await page.goto(new URL('#/value?path=/prod/a/note', page.url()).href)
+    await link(page, '(redacted)').waitFor()
+    t.equal(await button(page, 'Download receipt').count(), 1, 'only that of its successor')
+    t.equal(await link(page, 'Propose this value').count(), 0)
+    t.notMatch(await mainText(page), /pasted|NOT_A_READER/)
+    await checkEveryScreen(t, page, 'redacted-history')
+    await openChange(page, parts[0] ?? '')
+    await picture(page, 'redacted-successor')
+    t.match(await mainText(page), 'the change that wrote it is redacted')
+    t.notMatch(await mainText(page), /pasted|NOT_A_READER|revoke the old one/)
+  })
+
+  await t.test('those who approve the loss of the last auditor are warned', async (t) => {
+    await stage.countersign('person', 'groups', 'carol', '--leave=auditors', '--as=alice', '--yes')
+    await stage.settled()
+    const [open] = (await stage.client.listChanges({ states: ['OPEN'], limit: 1 })).value
+    await openChange(page, open?.changeId ?? '')
+    t.match(await mainText(page), 'This takes away the last auditor: carol.')
+    await stage.countersign('withdraw', open?.changeId ?? '', '--as=alice', '--yes')
+  })
 })
 
 await t.test('a withdrawn change is redacted in one step', async (t) => {

@@ -57,7 +57,7 @@ export async function proposeRewrite(
 }
 
 /**
- * Proposes a restriction or a redaction. If readers still need what it would hide, the rewrites that free them of that
+ * Proposes a restriction. If readers still need what it would hide, the rewrites that free them of that
  * are proposed first, and it waits for them.
  */
 export async function proposeAfterRewrites(
@@ -96,7 +96,7 @@ async function proposePlan(
 }
 
 /** A rollback could bring the old layout back. So a rewrite gets stages and a rollback only if the nodes or its author ask for them. */
-async function composeRewrite(
+export async function composeRewrite(
   session: Session,
   client: CountersignClient,
   request: ChangeRequest,

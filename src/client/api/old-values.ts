@@ -129,7 +129,8 @@ class CheckRunner {
 }
 
 /** Explains an error by its code alone, because the node could put anything into the message. */
-function reasonOf({ code }: CountersignError): string {
+function reasonOf({ code, details }: CountersignError): string {
+  if (details['isRedacted'] === true) return 'the change that wrote it is redacted'
   const reasons: Partial<Record<typeof code, string>> = {
     FEATURE_LEVEL: 'the node says that it was written before the audit log began',
     NOT_CERTIFIED: 'the nodes have not certified it yet. Try again in a moment',

@@ -1,12 +1,14 @@
 /** A change as the user requests it in options and files, before the cluster is contacted. */
 import type { Composed, Preview, ProposalRequest } from '../api/index.js'
 import type { ProposalAuthor } from '../api/internal.js'
-import type { ProposeBody } from '../../core/approval/index.js'
+import type { Hex16, ProposeBody } from '../../core/approval/index.js'
 import type { Json } from '../../core/signing/index.js'
 import type { DeploymentAssessment } from '../../domain/risk/models/index.js'
 
 export interface ChangeRequest extends ProposalRequest {
   readonly deployment?: Deployment
+  /** The id of a part, which is chosen before it is composed. */
+  readonly changeId?: Hex16
   /** The running rollout whose place it takes: an id, or a prefix of one. */
   readonly replaces?: string
   /** From the changes that it promotes: a default title, and paragraphs to add to the reason. */

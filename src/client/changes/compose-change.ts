@@ -65,7 +65,7 @@ export async function composeChange(
   const { message, diff, rollbackDiff, writers, rationale } = await composeProposal(
     based.source,
     { ...based.request, title, ...definedFields({ reason }) },
-    { ...author, ...next },
+    { ...author, ...definedFields(request, ['changeId']), ...next },
   )
   refusePassed(request, message.body.notAfter - messageLifeMs)
   refuseMereRollback(message.body, diff)

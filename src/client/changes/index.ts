@@ -62,6 +62,7 @@ export {
   findCopies,
   findKept,
   findStoppedBackups,
+  isPathOfRedaction,
   remainsText,
   requestOfRedaction,
 } from './redaction.js'

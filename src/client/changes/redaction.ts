@@ -14,6 +14,7 @@ import { canonicalText, type Json, type JsonObject } from '../../core/signing/in
 import { failure } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
+import { auditorsGroup } from '../../base/redacted.js'
 import { shortId } from '../../base/short-id.js'
 import { counted, firstFew } from '../../base/wording.js'
 import type { ChangeSummary, ChangeView, EntryView } from '../../domain/queries/index.js'
@@ -28,16 +29,18 @@ import { entriesAt, type ClusterReads } from '../api/internal.js'
 import type { ChangeRequest } from './change-request.js'
 import { readRedactions } from './restrictions.js'
 
-const auditorsGroup = 'auditors'
-
 /** A sentence without its capital. */
 export const remainsText =
   "the content stays on the nodes' disks, in backups and in the data folders of edges, and people may have copies. If it has a secret, replace that secret wherever it works. To clear an edge afterwards, stop it and delete its data folder."
 
+const documentsPrefix = '/sys/readers/redacted-'
+
+export const isPathOfRedaction = (path: Path): boolean => path.startsWith(documentsPrefix)
+
 export function requestOfRedaction(changeId: Hex16): ChangeRequest {
   const value = { paths: [pathOfChange(changeId)], people: [], groups: [auditorsGroup] }
   return {
-    ops: [{ action: 'put', path: `/sys/readers/redacted-${changeId}`, value }],
+    ops: [{ action: 'put', path: documentsPrefix + changeId, value }],
     title: `Redact change ${shortId(changeId)}`,
     asserts: [],
     dependsOn: [],
@@ -63,7 +66,7 @@ export function checkRedactable(change: ChangeView): void {
 export function findKept(
   change: ChangeView,
   clusterId: Hex32,
-  entries: readonly EntryView[],
+  entries: readonly Pick<EntryView, 'path' | 'content'>[],
 ): readonly Path[] {
   const own = groupedBy(writesOf(change, clusterId), ([path]) => path)
   return entries.flatMap(({ path, content }) =>

@@ -82,6 +82,7 @@ export {
   requestOfRewrite,
   rewriteBefore,
 } from './plan/rewrite-requests.js'
+export { partsOfRedaction, type RedactionPart } from './plan/redaction-parts.js'
 export { readPasted, type Pasted } from './paste/read-pasted.js'
 export {
   planPaste,

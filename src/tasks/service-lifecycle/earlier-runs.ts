@@ -9,7 +9,7 @@ import {
 } from '../../core/approval/index.js'
 import { badInput } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import type { AuthorAccess } from '../../client/changes/index.js'
+import { isPathOfRedaction, type AuthorAccess } from '../../client/changes/index.js'
 import { namesOf } from '../../client/changes/path-names.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
 import type { LifecycleDialog } from './dialog.js'
@@ -41,6 +41,8 @@ export async function findOpenRun(
       ids.map((idPrefix) => client.listChanges({ idPrefix, limit: 1 })),
     )
     const all = listed.flatMap(({ value }) => value)
+    // The parts of a redaction are no earlier run.
+    if (all.some(({ paths }) => paths.some(isPathOfRedaction))) continue
     const parts = all.filter((one) => isOpen(one) || one.state === 'ACTIVE')
     const next = parts.find((one) => isOpen(one))
     // A setting that was added meanwhile makes no part stale, but would be neither copied nor deleted.

@@ -1,7 +1,8 @@
-/** Proposes a redaction, after the changes that write again what readers still need of it. */
+/** Proposes a redaction, after the parts that replace or write again what readers still need of it. */
 import { useState } from 'preact/hooks'
-import { predates, type Hex16 } from '../../core/approval/index.js'
+import { isLayoutPath, predates } from '../../core/approval/index.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
+import { readCurrent } from '../../client/api/in-browser.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import {
   checkRedactable,
@@ -14,17 +15,19 @@ import {
   requestOfRedaction,
   type ChangeRequest,
 } from '../../client/changes/index.js'
+import { toHex } from '../../core/signing/index.js'
+import type { EntryView } from '../../domain/queries/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import { levelTooLow } from '../../domain/wording/documents/index.js'
 import { escapeLine } from '../../domain/wording/review/index.js'
 import type { StatusView } from '../../server/api/admin/index.js'
 import {
-  afterRewrites,
+  partsOfRedaction,
   placesToRewrite,
   planRewriteOfPaths,
   refuseHeldBack,
-  requestOfRewrite,
-  rewriteBefore,
+  secretTypeOf,
+  type RedactionPart,
   type RewritePlan,
 } from '../../tasks/file-sync/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
@@ -32,16 +35,22 @@ import type { OpenedChange } from '../changes/open-answer.js'
 import { useSigner } from '../keys/signer.js'
 import { nodeClient, readRoute } from '../node-client.js'
 import { Advice } from '../parts/advice.js'
-import { Answered } from '../parts/answered.js'
+import { Answered, FailureNote } from '../parts/answered.js'
 import { ChangeLink } from '../parts/change-link.js'
 import { Notice, Panel } from '../parts/layout.js'
 import { capitalised } from '../parts/phrases.js'
 import { linkTo, type Query } from '../routes.js'
-import { useSettled } from '../settled.js'
+import { useAttempt, useSettled } from '../settled.js'
+import { newEdit, type Edit } from '../values/edits.js'
 import { ProposalForm } from '../values/proposal-form.js'
 import { AboutChange } from './about-change.js'
 
-const pathsShownMax = 10
+interface Planned {
+  readonly plan: RewritePlan
+  readonly parts: readonly RedactionPart[]
+  /** The values that the first part replaces. */
+  readonly edits: readonly Edit[]
+}
 
 export function Redact({ query }: { readonly query: Query }) {
   return (
@@ -73,54 +82,68 @@ function Steps({
   readonly earlier: OpenedChange
 }) {
   const { changeId } = earlier.opened.body
-  const [plan, setPlan] = useState<RewritePlan>()
-  const [proposed, setProposed] = useState<readonly Hex16[]>([])
   const redaction = requestOfRedaction(changeId)
-  const rewrite = plan?.rewrites[proposed.length]
-  if (plan !== undefined && rewrite !== undefined) {
-    const count = plan.rewrites.length + 1
-    const request = requestOfRewrite(plan, rewriteBefore(redaction), rewrite, {
-      earlier: proposed,
-      count,
-    })
+  const [planned, setPlanned] = useState<Planned>()
+  const [done, setDone] = useState(0)
+  const parts = planned?.parts ?? []
+  const part = parts[done]
+  const series = { proposed: () => setDone(done + 1) }
+  const step = (
+    <strong>
+      Step {done + 1} of {parts.length}.
+    </strong>
+  )
+  if (planned !== undefined && part?.kind === 'replacement') {
+    return (
+      <ProposalForm key="replacement" fixed={part.request} edits={planned.edits} series={series}>
+        <p>
+          {step} Replace what you want to hide. The redaction comes last, and all steps are approved
+          in one round.
+        </p>
+      </ProposalForm>
+    )
+  }
+  if (planned !== undefined && part?.kind === 'rewrite') {
     // A rollback could bring the old layout back, so it gets stages only if the nodes ask for them.
-    const fixed: ChangeRequest = { ...request, isUnstaged: true, rollback: { plan: 'none' } }
-    const step = proposed.length + 1
+    const fixed: ChangeRequest = { ...part.request, isUnstaged: true, rollback: { plan: 'none' } }
     return (
       <ProposalForm
-        key={step}
-        {...{ fixed, edits: [] }}
+        key={done}
+        {...{ fixed, series, edits: [] }}
         isFixed
-        rewrites={onBaseOf(plan.entries, null, nodeClient)}
-        series={{ proposed: (id) => setProposed([...proposed, id]) }}
+        rewrites={onBaseOf(planned.plan.entries, null, nodeClient)}
       >
         <p>
-          <strong>
-            Step {step} of {count}.
-          </strong>{' '}
-          This writes the values that are still in use again, unaltered. The redaction comes last.
-          Each change needs its own approvals.
+          {step} This writes the values that are still in use again, unaltered. The redaction comes
+          last, and all steps are approved in one round.
         </p>
+        {planned.plan.remarks.map((text) => (
+          <p key={text}>
+            <Advice of={escapeLine(text)} />
+          </p>
+        ))}
       </ProposalForm>
     )
   }
   const instead = (refusal: Refusal) => {
     const paths = placesToRewrite(refusal)
     return (
-      plan === undefined && paths.length > 0 && <InUse {...{ paths, earlier }} onPlan={setPlan} />
+      planned === undefined &&
+      paths.length > 0 && <InUse {...{ paths, earlier, redaction }} onPlan={setPlanned} />
     )
   }
   return (
     <ProposalForm
-      key={0}
-      fixed={afterRewrites(redaction, proposed)}
+      key={part === undefined ? 'alone' : 'last'}
+      fixed={part?.request ?? redaction}
       edits={[]}
       isFixed
       series={{ instead }}
     >
-      {proposed.length > 0 && (
+      {part !== undefined && (
         <p>
-          <strong>Last step.</strong> The redaction waits until the values have been written again.
+          <strong>Last step.</strong> The redaction waits until the earlier steps have been rolled
+          out.
         </p>
       )}
       <p>
@@ -171,67 +194,84 @@ const adoptions: Pick<CountersignClient, 'adoption'> = {
   },
 }
 
-function InUse({
-  paths,
-  earlier,
-  onPlan,
-}: {
+interface InUseProps {
+  /** Where readers still need the change. */
   readonly paths: readonly string[]
   readonly earlier: OpenedChange
-  readonly onPlan: (plan: RewritePlan) => void
-}) {
+  readonly redaction: ChangeRequest
+  readonly onPlan: (planned: Planned) => void
+}
+
+function InUse({ paths, earlier: { change, opened }, redaction, onPlan }: InUseProps) {
+  const { clusterId } = opened.body
+  const [replaced, setReplaced] = useState<readonly string[]>([])
+  const { attempt, isBusy, failure } = useAttempt()
   const answer = useSettled(async () => {
-    const plan = await planRewriteOfPaths(nodeClient, earlier.opened.body.clusterId, paths)
-    await refuseHeldBack(adoptions, plan)
-    return plan
+    const { entries } = await readCurrent(nodeClient, paths)
+    const own = new Set(findKept(change, clusterId, [...entries.values()]))
+    return [...entries.values()].filter(({ path }) => own.has(path) && !isLayoutPath(path))
   }, paths.join())
+  const goOn = async (own: readonly EntryView[]): Promise<void> => {
+    const staying = paths.filter((path) => !replaced.includes(path))
+    const plan = await planRewriteOfPaths(nodeClient, clusterId, staying)
+    await refuseHeldBack(adoptions, plan)
+    const edits = own.filter(({ path }) => replaced.includes(path)).map(replacementOf)
+    const replacement = edits.length === 0 ? undefined : { ops: [], asserts: [], dependsOn: [] }
+    const random = crypto.getRandomValues(new Uint8Array(8))
+    onPlan({ plan, edits, parts: partsOfRedaction(redaction, replacement, plan, toHex(random)) })
+  }
+  const toggle = (path: string): void =>
+    setReplaced(
+      replaced.includes(path) ? replaced.filter((one) => one !== path) : [...replaced, path],
+    )
   return (
-    <Answered answer={answer}>{(plan) => <FirstStep {...{ plan, earlier, onPlan }} />}</Answered>
+    <Answered answer={answer}>
+      {(own) => (
+        <Panel title="The change is still in use">
+          <div class="stack">
+            <p>
+              Services still need it to verify today’s values, or those that a rollback would bring
+              back. So these are replaced or written once more, in the same round of approvals.
+            </p>
+            {own.length > 0 && (
+              <div role="group" aria-labelledby="to-hide">
+                <p id="to-hide">
+                  <strong>Which values must be hidden?</strong> The others stay readable.
+                </p>
+                {own.map(({ path }) => (
+                  <p key={path}>
+                    <label class="choice">
+                      <input
+                        type="checkbox"
+                        checked={replaced.includes(path)}
+                        onChange={() => toggle(path)}
+                      />{' '}
+                      Replace <code>{escapeLine(path)}</code>
+                    </label>
+                  </p>
+                ))}
+              </div>
+            )}
+            {failure !== null && <FailureNote failure={failure} />}
+            <p class="buttons">
+              <button
+                type="button"
+                class="first"
+                disabled={isBusy}
+                onClick={() => attempt(() => goOn(own))}
+              >
+                {own.length > 0 && replaced.length === 0 ? 'Keep these, and go on' : 'Go on'}
+              </button>
+            </p>
+          </div>
+        </Panel>
+      )}
+    </Answered>
   )
 }
 
-function FirstStep({
-  plan,
-  earlier: { change, opened },
-  onPlan,
-}: {
-  readonly plan: RewritePlan
-  readonly earlier: OpenedChange
-  readonly onPlan: (plan: RewritePlan) => void
-}) {
-  const own = findKept(change, opened.body.clusterId, plan.entries)
-  return (
-    <Panel title="One step comes first">
-      <div class="stack">
-        <p>
-          Services still need this change to verify today’s values, or those that a rollback would
-          bring back. So you first propose today’s values once more. That alters nothing.
-        </p>
-        {own.length > 0 && (
-          <Notice tone="warn">
-            These values of the change are still in use, and would stay readable. If one is what you
-            want to hide, replace it first.
-          </Notice>
-        )}
-        {own.slice(0, pathsShownMax).map((path) => (
-          <p key={path}>
-            <a href={linkTo(['propose'], { path })}>
-              Replace <code>{escapeLine(path)}</code> …
-            </a>
-          </p>
-        ))}
-        {own.length > pathsShownMax && <p>There are {own.length - pathsShownMax} more.</p>}
-        {plan.remarks.map((text) => (
-          <p key={text}>
-            <Advice of={escapeLine(text)} />
-          </p>
-        ))}
-        <p class="buttons">
-          <button type="button" class="first" onClick={() => onPlan(plan)}>
-            {own.length > 0 ? 'Keep these, and go on' : 'Go on'}
-          </button>
-        </p>
-      </div>
-    </Panel>
-  )
+/** The field begins empty, so that no draft holds the value that is to be hidden. */
+function replacementOf({ path, content, modRevision }: EntryView): Edit {
+  const known = { isNew: false, type: secretTypeOf(content), seenRevision: modRevision }
+  return { ...newEdit(path), ...known, form: 'secret' }
 }

@@ -8,7 +8,7 @@ import {
   type Proposal,
   type ProposalRequest,
 } from '../../client/api/in-browser.js'
-import type { ClusterReads } from '../../client/changes/index.js'
+import type { ChangeRequest, ClusterReads } from '../../client/changes/index.js'
 import { isSameWritten, unusableText } from '../../domain/wording/review/index.js'
 import { readReport } from '../../domain/risk/index.js'
 import type { PreviewAnswer } from '../../server/api/admin/index.js'
@@ -18,7 +18,7 @@ import type { Signer } from '../keys/signer.js'
 import { valueIn } from '../settled.js'
 import { withRequiredStages } from './required-stages.js'
 
-type Request = ProposalRequest & { readonly title: string }
+type Request = ProposalRequest & Pick<ChangeRequest, 'changeId'> & { readonly title: string }
 
 interface Composing {
   readonly signer: Signer
@@ -88,6 +88,7 @@ function composed(request: Request, { signer, replaced, client }: Composing): Pr
     clusterId,
     person,
     keyId,
+    ...(request.changeId !== undefined && { changeId: request.changeId }),
     ...(replaced && nextRevisionOf(replaced.change, { clusterId })),
     // A choice has no risk report, and its approval decides on its stages.
     ...(request.standing === undefined && {

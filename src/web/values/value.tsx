@@ -6,6 +6,7 @@ import {
   sealedReaders,
   valueLines,
 } from '../../domain/wording/review/index.js'
+import { isRedactedContent, redactedText } from '../../base/redacted.js'
 import type { ChangesView, HistoryAnswer } from '../../server/api/admin/index.js'
 import type { HistoryView } from '../../domain/queries/index.js'
 import { Pages } from '../find/pages.js'
@@ -204,6 +205,7 @@ function Write({
   const isOfChange = changeId !== '' && changeId !== restoreId
   // A rollback's write has the id of the change that it undoes, and no author.
   const isActivation = isOfChange && author !== ''
+  const isRedacted = title === redactedText
   const edit = {
     path,
     ...(earlier !== undefined && earlier.content.kind !== 'deleted' && { before: earlier.content }),
@@ -232,11 +234,11 @@ function Write({
       <div class="value-write">
         {isOfChange && <Signers {...write} />}
         <div class="row">
-          {isActivation && <ReceiptButton changeId={changeId} />}
+          {isActivation && !isRedacted && <ReceiptButton changeId={changeId} />}
           {isActivation && isLatest && (
             <a href={linkTo(['rollback'], { change: changeId })}>Roll back</a>
           )}
-          {!isLatest && content.kind !== 'deleted' && (
+          {!isLatest && content.kind !== 'deleted' && !isRedactedContent(content) && (
             <a href={linkTo(['propose'], { path, from: modRevision })}>Propose this value</a>
           )}
         </div>

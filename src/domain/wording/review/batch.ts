@@ -124,7 +124,7 @@ export function whyNotRoutine(found: Found): readonly string[] {
   const warnings = [findSourceFailure(found)?.text, trialWarning(shownTrials(change))]
   return [
     body.ops.some(({ path }) => isSystemPath(path)) && 'It changes who may do what, under /sys/.',
-    partOf(body.changeId) !== undefined && 'It is part of a retirement or a rename.',
+    partOf(body.changeId) !== undefined && 'It is part of a retirement, a rename or a redaction.',
     body.kind === 'emergency' && 'It is an emergency.',
     ...warnings.map((warning) => warning !== undefined && `${warning}.`),
     report !== undefined && signedRating(report) === 'high' && 'Its risk is high.',

@@ -1,4 +1,4 @@
-/** People meet some changes as one: the two that carry an artifact through staging and production, and the parts of a retirement or a rename. */
+/** People meet some changes as one: the two that carry an artifact through staging and production, and the parts of a retirement, a rename or a redaction. */
 import {
   deploymentsPrefix,
   firstOf,
