@@ -2,6 +2,7 @@ import t from 'tap'
 import {
   StateMachineHarness,
   day,
+  exampleAgent,
   group,
   hour,
   json,
@@ -339,4 +340,22 @@ await t.test('a key says what it waits for', async (t) => {
   const revoked = json({ ...document, status: 'revoked' })
   harness.carry({ by: 'alice', set: { [path]: revoked } }, ['bob', 'carol'])
   t.match(key(), { state: 'revoked', registeredAt })
+})
+
+await t.test('a preview on an idle cluster knows that a new day has begun', async (t) => {
+  const agent = { ...exampleAgent, quota: { open: 5, perDay: 1 } }
+  const people = [agent, ...['alice', 'bob', 'carol'].map((name) => person(name))]
+  const harness = new StateMachineHarness({ people })
+  const fields = {
+    by: 'agent',
+    sponsor: 'alice',
+    provenance: { model: 'some-model', promptDigest: '00'.repeat(32), tool: 'some-tool' },
+  }
+  harness.propose({ ...fields, set: { '/prod/a': 1 } })
+  const resultAt = (nowMs: number) => {
+    const second = { ...fields, set: { '/prod/b': 1 }, notAfter: nowMs + hour }
+    return harness.machine.reads.preview(harness.proposeCommand(second), nowMs).result
+  }
+  t.match(resultAt(harness.now), { refusal: { code: 'QUOTA_EXCEEDED' } })
+  t.same(resultAt(harness.now + day), { kind: 'accepted' })
 })

@@ -20,7 +20,7 @@ import { findReplaced } from '../../../core/state-machine/stages/replacement.js'
 import { isChoice } from '../../../core/state-machine/standing/use.js'
 import { contentAfter, type Parts } from '../../../core/state-machine/state/config-tree.js'
 import { inOwnSlice, loadValues } from '../../../core/state-machine/state/large-change.js'
-import type { ChangeRow } from '../../../core/state-machine/state/records.js'
+import { dayOf, type ChangeRow } from '../../../core/state-machine/state/records.js'
 import { safeguardsOf, type Proposal } from '../risk/subject.js'
 import { withTiming } from '../timing/timing-view.js'
 import type { DiffView, PreviewView } from '../views.js'
@@ -84,7 +84,13 @@ export function previewOf(
       events: step.events,
     }
   }
-  return attempt(command, verifyPreview, look, dependsOnClock(signed) ? nowMs : undefined)
+  if (dependsOnClock(signed)) return attempt(command, verifyPreview, look, nowMs)
+  const seen = attempt(command, verifyPreview, look)
+  const isOfEarlierDay = dayOf(nowMs ?? 0) > dayOf(context.state.logTime)
+  if (seen.result.kind === 'accepted' || !isOfEarlierDay) return seen
+  // A client sends nothing that was refused here, so no Tick would ever start the new day of a quota.
+  const today = attempt(command, verifyPreview, look, nowMs)
+  return today.result.kind === 'accepted' ? today : seen
 }
 
 /** Other proposals wait for their time, but these are refused. On an idle cluster, a Tick goes before the real one. */
