@@ -1,12 +1,14 @@
 /** The part of `status` that is about running rollouts: what each stage waits for, and what its requests show. */
+import type { Refusal } from '../../base/errors.js'
+import { ignoreFailure } from '../../base/failures.js'
 import { adoptionIfKnown } from '../../client/changes/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import type { RunningRollout } from '../../domain/queries/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
-import { waitsForText } from '../../domain/wording/review/index.js'
+import { isExplainedByUnits, plainWords, waitsForText } from '../../domain/wording/review/index.js'
 import { requestLines } from '../present/requests.js'
 import { fact } from '../present/review.js'
-import type { Style } from '../terminal-text.js'
+import { escapeLine, type Style } from '../terminal-text.js'
 
 /** Each makes a node look at all its replicas. */
 const askedMax = 10
@@ -23,10 +25,32 @@ export async function readStages(
   return found.flatMap((one) => (one && (one.waitsFor ?? one.requests) ? one : []))
 }
 
-export function stageLines(adoption: Adoption, style: Style): string[] {
-  const waitsFor = waitsForText(adoption)
+/** Returns what keeps each rollout that is on hold from its next stage, by change. */
+export async function readHolds(
+  client: CountersignClient,
+  rollouts: readonly RunningRollout[],
+  read: { readonly local: boolean; readonly deadlineMs: number },
+): Promise<ReadonlyMap<string, readonly Refusal[]>> {
+  const held = rollouts.filter(({ state }) => state === 'held').slice(0, askedMax)
+  const found = await Promise.all(
+    held.map(({ changeId }) => client.getChange(changeId, read).catch(ignoreFailure)),
+  )
+  return new Map(
+    found.flatMap((one) => (one ? [[one.value.changeId, one.value.explanation.blocked]] : [])),
+  )
+}
+
+export function stageLines(
+  adoption: Adoption | undefined,
+  holds: readonly Refusal[],
+  style: Style,
+): string[] {
+  const waitsFor = adoption && waitsForText(adoption)
   return [
+    ...holds
+      .filter((hold) => waitsFor === undefined || !isExplainedByUnits(hold))
+      .flatMap(({ message }) => fact('on hold', escapeLine(plainWords(message)))),
     ...(waitsFor === undefined ? [] : fact('waiting', waitsFor)),
-    ...requestLines(adoption, style),
+    ...(adoption === undefined ? [] : requestLines(adoption, style)),
   ]
 }

@@ -26,7 +26,7 @@ import { badSignalsOf } from '../incidents/bad-signals.js'
 import { ratificationText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
 import { readServicesStatus, servicesLine, troubleJson, troubleLines } from './trouble.js'
-import { readStages, stageLines } from './stages.js'
+import { readHolds, readStages, stageLines } from './stages.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import { anonymousLogAccess } from '../audit/trust.js'
 import { openLogWarning, restrictionsIfKnown } from './open-log.js'
@@ -96,7 +96,11 @@ export function define(command: Command, open: OpenSession): void {
       hasLeader,
     })
     const { trouble } = services
-    const stages = await readStages(client, newestOf(known)?.rollouts ?? [], { local: !hasLeader })
+    const rollouts = newestOf(known)?.rollouts ?? []
+    const [stages, holds] = await Promise.all([
+      readStages(client, rollouts, { local: !hasLeader }),
+      readHolds(client, rollouts, { local: !hasLeader, deadlineMs: eachNodeMs }),
+    ])
     const left = hasLeader ? await leftKeysIfKnown(session, known) : undefined
     output.result(
       {
@@ -129,6 +133,7 @@ export function define(command: Command, open: OpenSession): void {
           style: output.style,
           nowMs: environment.wallMs(),
           stages,
+          holds,
           // Where there is trouble, its steps say which rollback would help.
           offersRollback: hasLeader && trouble.length === 0,
         }),
@@ -181,6 +186,7 @@ interface Shown {
   readonly nowMs: number
   readonly offersRollback: boolean
   readonly stages: readonly Adoption[]
+  readonly holds: Awaited<ReturnType<typeof readHolds>>
 }
 
 const newestOf = (known: readonly StatusView[]): StatusView | undefined =>
@@ -190,7 +196,7 @@ const newestOf = (known: readonly StatusView[]): StatusView | undefined =>
 function humanLines(
   answers: readonly NodeAnswer<StatusView>[],
   names: ReadonlyMap<string, string>,
-  { style, nowMs, offersRollback, stages }: Shown,
+  { style, nowMs, offersRollback, stages, holds }: Shown,
 ): string[] {
   const known = answers.flatMap(({ answer }) => answer ?? [])
   const first = newestOf(known)
@@ -242,7 +248,7 @@ function humanLines(
     const name = `change ${shortId(changeId)} "${escapeLine(title)}"`
     lines.push(`${name} ${rolloutText(rollout, { style, nowMs })}`)
     const adoption = stages.find((one) => one.changeId === changeId)
-    if (adoption !== undefined) pushAll(lines, stageLines(adoption, style))
+    pushAll(lines, stageLines(adoption, holds.get(changeId) ?? [], style))
     if (offersRollback) lines.push(`  If it does harm: countersign rollback ${shortId(changeId)}`)
   }
   for (const peer of leader?.peers ?? []) {

@@ -70,8 +70,11 @@ export function rolloutLines(
   const usual = state === 'running' ? holds.find(isAboutReports) : undefined
   const isUncertain = usual !== undefined && (rollout.until ?? 0) > options.nowMs
   const isBrief = options.detail === 'brief'
+  // The node that answers may be content with the replicas, while too few others are.
+  const isToldByUnits =
+    options.adoption !== undefined && (state !== 'held' || options.adoption.waitsFor !== undefined)
   const unexplained = holds
-    .filter((hold) => !(options.adoption && isExplainedByUnits(hold)))
+    .filter((hold) => !(isToldByUnits && isExplainedByUnits(hold)))
     .filter((hold) => !isBrief || hold !== usual || (rollout.until ?? Infinity) <= options.nowMs)
   const waiving = waiver?.floor.have === 0 ? undefined : waiverNeedsText(change)
   const cured = curedText(rollout)

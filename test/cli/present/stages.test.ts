@@ -8,6 +8,8 @@ import {
   rolloutLines,
   rolloutText,
 } from '../../../src/cli/present/rollout.js'
+import { stageLines } from '../../../src/cli/cluster/stages.js'
+import type { Adoption } from '../../../src/domain/rollouts/index.js'
 import { stageText } from '../../../src/domain/wording/review/index.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { refusal, type Refusal } from '../../../src/base/errors.js'
@@ -107,6 +109,21 @@ await t.test('a stage that waits for reports is on hold only after its time', as
   t.same(linesOf({ ...running, state: 'held' }, reports).slice(4), [
     '  on hold: It waits for reports of replicas. (HELD)',
   ])
+})
+
+await t.test('the reason for a hold is said, also if the replicas give none', async (t) => {
+  const reports = refusal('HELD', '1 of the 2 nodes needed have agreed.', { waitsFor: 'reports' })
+  const explanation = { blocked: [reports] } as unknown as ChangeView['explanation']
+  const change = { state: 'ACTIVE', rollout: { ...running, state: 'held' }, explanation } as const
+  const texts = (fields: Partial<Adoption>): string[] => {
+    const adoption = fields as Adoption
+    return [
+      rolloutLines(change, { ...options, adoption, detail: 'brief' }).join('\n'),
+      stageLines(adoption, [reports], plainStyle).join('\n'),
+    ]
+  }
+  for (const text of texts({})) t.match(text, /on hold.*1 of the 2 nodes/)
+  for (const text of texts({ waitsFor: 'shop-1 is silent' })) t.notMatch(text, '1 of the 2 nodes')
 })
 
 await t.test('a resumed rollout that nothing holds is not on hold', async (t) => {
