@@ -184,7 +184,7 @@ export function define(command: Command, open: OpenSession): void {
       const undone = { rollouts: standing.rollouts, ...comparison }
       const json = { file, from: ended.from, needed: need, ...restoreJson(body, signed), ...undone }
       output.result(json, () => [
-        ...restoreLines(body, signed, { nowMs: at, standing }),
+        ...restoreLines(body, signed, { nowMs: at, standing, isBrief: output.detail === 'brief' }),
         ...comparisonLines(comparison),
         `  document      ${file}`,
       ])

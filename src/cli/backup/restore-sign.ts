@@ -75,7 +75,11 @@ export function define(command: Command, open: OpenSession): void {
       }
       refuseFuture(body, session.environment.wallMs())
       const { lines, ...replayed } = await verifyState(session, restore, options)
-      const known = { ...replayed, nowMs: session.environment.wallMs() }
+      const known = {
+        ...replayed,
+        nowMs: session.environment.wallMs(),
+        isBrief: output.detail === 'brief',
+      }
       output.note(restoreLines(body, signed, known), lines, '')
       await session.confirm(`Sign this restore as ${person}?`)
       const signature = await signer.sign(pae(signed.type, signed.body))

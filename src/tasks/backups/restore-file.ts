@@ -65,13 +65,15 @@ interface Known {
   readonly replayedMs?: number
   /** Absent if the state was not read. */
   readonly standing?: StandingAtRestore
+  /** Leaves out the keys and hashes, which no person compares: the fingerprints cover them. */
+  readonly isBrief?: boolean
 }
 
-/** Returns the text that people review before they sign a restore. It covers every field of the document. */
+/** Returns the text that people review before they sign a restore. Unless it is brief, it covers every field of the document. */
 export function restoreLines(
   body: RecoverBody,
   signed: JointEnvelope,
-  { nowMs, replayedMs = body.logTime, standing }: Known,
+  { nowMs, replayedMs = body.logTime, standing, isBrief = false }: Known,
 ): readonly string[] {
   const { epoch, revision, logTime, size, at, nodes, featureLevel, index, term } = body
   const { reason, old } = readOldCluster(body.reason)
@@ -101,14 +103,20 @@ export function restoreLines(
           '  kept          unratified emergencies; at their deadline they raise an alarm, and stay',
         ]),
     ...(predates(featureLevel, 'standingApprovals') ? [] : standingLines(standing)),
-    ...nodes.flatMap((node, n) => nodeLines(node, n === 0 ? 'new nodes' : '')),
+    ...nodes.flatMap((node, n) => nodeLines(node, n === 0 ? 'new nodes' : '', isBrief)),
     '  removed       all old nodes; their ids cannot be used again',
     `  old nodes     ${old === null ? 'the document says nothing about them' : oldNodesText[old]}`,
-    `  cluster id    ${body.clusterId}`,
-    `  old log       ${escapeLine(body.origin)}`,
-    `  its root      ${body.root}`,
-    `  state root    ${body.post}`,
-    `  begins at     index ${index}, term ${term}, feature level ${featureLevel}`,
+    ...(isBrief
+      ? [
+          "  not shown     the nodes' keys, and the ids, hashes and position of the log; --verbose prints them",
+        ]
+      : [
+          `  cluster id    ${body.clusterId}`,
+          `  old log       ${escapeLine(body.origin)}`,
+          `  its root      ${body.root}`,
+          `  state root    ${body.post}`,
+          `  begins at     index ${index}, term ${term}, feature level ${featureLevel}`,
+        ]),
     `  name          ${restoreName(signed, body)}`,
     `  fingerprint   ${shortCode(messageDigest(payloadType('recover'), signed.body))}`,
   ]
@@ -135,16 +143,18 @@ function standingLines(standing: StandingAtRestore | undefined): readonly string
   ]
 }
 
-function nodeLines(node: GenesisNode, label: string): readonly string[] {
+function nodeLines(node: GenesisNode, label: string, isBrief: boolean): readonly string[] {
   const { id, address, role, owner, incarnation, nodeKey, logKey, cosignerKey } = node
   return [
     `  ${label.padEnd(14)}${id} at ${address}${role === 'learner' ? ' (learner)' : ''}, owner ${escapeLine(owner)}`,
     ...Object.entries({
       fingerprint: nodeCode(node),
-      incarnation,
-      'node key': nodeKey,
-      'log key': logKey,
-      cosigner: cosignerKey,
+      ...(!isBrief && {
+        incarnation,
+        'node key': nodeKey,
+        'log key': logKey,
+        cosigner: cosignerKey,
+      }),
     }).map(([name, value]) => `${' '.repeat(18)}${name.padEnd(13)}${escapeLine(value)}`),
   ]
 }

@@ -40,6 +40,23 @@ await t.test('no text of the document leaves its line', (t) => {
   t.end()
 })
 
+await t.test('the brief text leaves out only keys and hashes, and says so', (t) => {
+  const body = planned(new ReceiptHarness({}, 8))
+  const [whole = [], brief = []] = [false, true].map((isBrief) =>
+    restoreLines(body, unsigned(body), { nowMs: body.at, isBrief }),
+  )
+  for (const line of whole.filter((one) => !brief.includes(one)))
+    t.match(
+      line,
+      /^ +(incarnation|node key|log key|cosigner|cluster id|old log|its root|state root|begins at) /,
+    )
+  t.match(
+    brief.filter((one) => !whole.includes(one)),
+    [/not shown .*--verbose/],
+  )
+  t.end()
+})
+
 await t.test('the preparer does not choose how much is lost', (t) => {
   const honest = planned(new ReceiptHarness({}, 8))
   const nowMs = honest.logTime + 30 * day
