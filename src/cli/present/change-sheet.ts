@@ -11,6 +11,7 @@ import {
   rulesText,
   shownReport,
   findSourceFailure,
+  splitIntoFiles,
   stoodSentences,
   verifiedComment,
   waitsForText,
@@ -73,6 +74,8 @@ interface SheetOptions {
 interface Options extends SheetOptions {
   readonly word: DecisionWord
   readonly person: string
+  /** The changes whose sheets stand above this one. */
+  readonly above?: readonly OpenChange[]
 }
 
 /** These decisions undo or hold a change, so its risk is not what the signer accepts. */
@@ -85,7 +88,10 @@ export function decisionSheet(found: OpenChange & UnitsOfChange, options: Option
   const isBrief = detail === 'brief'
   const { approvers, rest } = splitApprovers(change, detail)
   const { notes, placed } = notesInFiles(found, options, 'brief')
-  const review = { style, detail, stage: change.state, approvers, notes }
+  const above = (isBrief ? (options.above ?? []) : []).flatMap((one) =>
+    isOpen(one.change) ? splitIntoFiles(one.reviewed.diff).files : [],
+  )
+  const review = { style, detail, stage: change.state, approvers, notes: { ...notes, above } }
   const isUsualRollback =
     reviewed.body.rollback === undefined &&
     change.wayBack !== undefined &&
@@ -126,7 +132,7 @@ export function decisionSheet(found: OpenChange & UnitsOfChange, options: Option
       ? []
       : rollbackLines(change.wayBack, { ...options, isStaged }),
     revokedKeyLines(change, style),
-    rollbackWriteLines(found, style),
+    rollbackWriteLines(found, options),
     word === 'waive' ? waiverLines(found, style, nowMs) : [],
   ]
   return joinSections(sections, detail)
@@ -182,12 +188,16 @@ function waiverLines(found: OpenChange & UnitsOfChange, style: Style, nowMs: num
 }
 
 /** Shown last, because the values above it are the ones that the rollback replaces. */
-function rollbackWriteLines({ rollbackWrites, reviewed }: OpenChange, style: Style): string[] {
+function rollbackWriteLines(
+  { rollbackWrites, reviewed }: OpenChange,
+  { style, detail }: SheetOptions,
+): string[] {
   if (rollbackWrites === undefined) return []
   const { items, doubt } = rollbackWrites
   return [
     style.bold('The rollback sets:'),
     ...diffLines(items, style, {
+      detail,
       defaults: reviewed.defaults,
       wholeHint: 'To see all: countersign history PATH',
     }),

@@ -3,11 +3,13 @@ import {
   compareValues,
   isOfCheck,
   placeFindings,
+  reviewLimits,
   type ContentDifference,
   type DiffLine,
 } from '../../domain/wording/review/index.js'
 import type { Sentence } from '../../domain/wording/documents/index.js'
 import type { Finding } from '../../domain/risk/index.js'
+import type { Detail } from '../output.js'
 import stringWidth from '../string-width.cjs'
 import type { Style } from '../terminal-text.js'
 import { checkNote } from './checks.js'
@@ -17,6 +19,7 @@ export function differenceLines(
   difference: ContentDifference,
   style: Style,
   findings: readonly Finding[] = [],
+  detail: Detail = 'whole',
 ): string[] {
   const { form, isExact } = difference
   const remarks = [
@@ -26,7 +29,7 @@ export function differenceLines(
   ]
   return [
     [head, remarks.join(', ')].filter(Boolean).join('  '),
-    ...rowLines(difference, style, findings),
+    ...rowLines(difference, style, findings, detail),
   ]
 }
 
@@ -35,16 +38,30 @@ export function rowLines(
   difference: ContentDifference,
   style: Style,
   findings: readonly Finding[] = [],
+  detail: Detail = 'whole',
 ): string[] {
   const { rows, rest } = placeFindings(difference, findings.filter(isOfCheck))
   const notes = (its: readonly Finding[]): string[] =>
     its.filter(isOfCheck).map((finding) => checkNote(finding, style))
+  const added = rows.flatMap((row) => ('folded' in row || row.mark !== '+' ? [] : row))
+  const removed = rows.filter((row) => !('folded' in row) && row.mark === '-')
+  // If more than a line takes its place, the signer has to compare the two.
+  const isGone = added.length <= 1 && added.length + removed.length === rows.length
+  const gone =
+    isGone && !findings.some(isOfCheck) ? goneLine(removed.length, style, detail) : undefined
+  if (gone !== undefined) return [gone, ...added.flatMap((row) => lineText(row, style).slice(0, 1))]
   const lines = rows.flatMap((row) =>
     'folded' in row
       ? [style.dim(`    ... ${row.folded.length} unchanged lines`)]
       : [...lineText(row, style), ...notes(row.findings)],
   )
   return [...lines, ...notes(rest)]
+}
+
+/** An old value is not signed, and the fate of each of its lines is the same. So padding can hide nothing here. */
+export function goneLine(lines: number, style: Style, detail: Detail): string | undefined {
+  if (detail === 'whole' || lines <= reviewLimits.goneLinesMax) return undefined
+  return style.red(`    ... all ${lines} lines of the old value go. --verbose prints them.`)
 }
 
 export function lineText({ mark, parts }: DiffLine, style: Style): string[] {
@@ -70,9 +87,13 @@ function underlined(parts: DiffLine['parts']): string {
 }
 
 /** A value is indented further than any sentence, so it cannot pose as one. */
-export function sentenceLines(sentences: readonly Sentence[], style: Style): string[] {
+export function sentenceLines(
+  sentences: readonly Sentence[],
+  style: Style,
+  detail: Detail = 'whole',
+): string[] {
   return sentences.flatMap(({ text, weakens, before, after }) => [
     weakens === undefined ? `  * ${text}` : `  ${style.red('! weakens')} ${style.bold(text)}`,
-    ...rowLines(compareValues(before, after), style),
+    ...rowLines(compareValues(before, after), style, [], weakens === undefined ? detail : 'whole'),
   ])
 }

@@ -30,9 +30,10 @@ import {
   type ShownDiff,
   type WrittenContent,
 } from '../../domain/wording/review/index.js'
+import type { Detail } from '../output.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { contentLine, type Content } from './content.js'
-import { differenceLines, sentenceLines } from './diff-rows.js'
+import { differenceLines, goneLine, sentenceLines } from './diff-rows.js'
 import { fileLines, writtenFileLines, type FileNotes } from './file.js'
 import { releaseLines } from './release.js'
 
@@ -67,7 +68,7 @@ function describedLines(
   verified: readonly ShownDiff[],
   render: (item: ShownDiff) => readonly string[],
   style: Style,
-  { defaults, jsonHint, wholeHint, findings = [] }: DiffOptions,
+  { defaults, jsonHint, wholeHint, findings = [], detail }: DiffOptions,
 ): string[] {
   const described = sentencesOf(verified, { timeText, defaults })
   const context = releaseContext(verified)
@@ -89,7 +90,7 @@ function describedLines(
     const sentences = described.get(item.path)
     if (sentences === undefined)
       return [head, ...json, ...sentenceLines(item.delivery ?? [], style)]
-    const said = [head, ...sentenceLines(sentences, style)]
+    const said = [head, ...sentenceLines(sentences, style, detailAt(item.path, detail))]
     // What a check says about a flag stands at its lines.
     const isChecked =
       !isSystemPath(item.path) &&
@@ -167,8 +168,14 @@ function missingLine(path: string, style: Style): string {
   return `${style.red(`? ${escapeLine(path)}`)}  (the node did not send the new value)`
 }
 
+/** What a document under `/sys/` has held is a protection, so it is never folded. */
+function detailAt(path: string, detail: Detail = 'whole'): Detail {
+  return isSystemPath(path) ? 'whole' : detail
+}
+
 function itemLines(item: ShownDiff, style: Style, notes: FileNotes): string[] {
   const findings = notes.findings?.filter(({ path }) => path === item.path)
+  const detail = detailAt(item.path, notes.detail)
   const { before, after, unverified, missing } = item
   if (missing !== undefined) return [missingLine(item.path, style)]
   if (unverified !== undefined) return unverifiedLines(item, unverified, style)
@@ -180,7 +187,8 @@ function itemLines(item: ShownDiff, style: Style, notes: FileNotes): string[] {
   }
   const revision = style.dim(`  (index ${item.modRevision})`)
   if (after === undefined) {
-    return [style.red(`- ${path}`) + revision, ...marked(linesOf(before), '-', style.red)]
+    const old = marked(linesOf(before), '-', style.red)
+    return [style.red(`- ${path}`) + revision, goneLine(old.length, style, detail) ?? old].flat()
   }
   if (isSameWritten(before, after)) return [`= ${path}${revision}  unchanged`]
   const head = style.yellow(`~ ${path}`) + revision
@@ -190,7 +198,10 @@ function itemLines(item: ShownDiff, style: Style, notes: FileNotes): string[] {
     const line = exactLine(after).replace(/ (#\w+)$/, ', replaced $1')
     return [head, ...marked([line], '~', style.yellow), ...warning]
   }
-  return [...differenceLines(head, compareContents(before, after), style, findings), ...warning]
+  return [
+    ...differenceLines(head, compareContents(before, after), style, findings, detail),
+    ...warning,
+  ]
 }
 
 function unverifiedLines({ path, after }: ShownDiff, why: string, style: Style): string[] {

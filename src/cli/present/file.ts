@@ -9,9 +9,11 @@ import {
   type ShownFile,
 } from '../../domain/wording/review/index.js'
 import type { Finding } from '../../domain/risk/index.js'
+import type { Detail } from '../output.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { checkNote } from './checks.js'
 import { lineText, sentenceLines } from './diff-rows.js'
+import { findRepeated, type Repeated } from './repeated-settings.js'
 import { advisedText } from './risk.js'
 
 /** A note is indented less than the lines of a file, so no value can pose as one. */
@@ -19,6 +21,10 @@ export interface FileNotes {
   readonly findings?: readonly Finding[]
   /** Returns the lines of the comments on a path. */
   readonly commentsOn?: (path: string) => readonly string[]
+  /** `whole` if absent. */
+  readonly detail?: Detail
+  /** The files that the same review has printed already. */
+  readonly above?: readonly ShownFile[]
 }
 
 /** Returns the paths whose findings and comments stand in a file, so that no list repeats them. */
@@ -33,9 +39,17 @@ const unmarkedColumnsMax = 40
 export function fileLines(
   file: ShownFile,
   style: Style,
-  { findings = [], commentsOn }: FileNotes,
+  { findings = [], commentsOn, above = [] }: FileNotes,
 ): string[] {
   const { rows, rest } = foldFile(file, { findings, contextLines })
+  const marked = new Set(
+    rows.flatMap((row) => ('folded' in row || row.findings.length === 0 ? [] : row.path)),
+  )
+  const repeated = findRepeated(
+    file,
+    above,
+    (path) => marked.has(path) || (commentsOn?.(path) ?? []).length > 0,
+  )
   const mark = file.lines.every((line) => line.mark === '+') ? '+' : '~'
   const head = (mark === '+' ? style.green : style.yellow)(`${mark} ${escapeLine(file.prefix)}`)
   const noteLine = ({ path: _atItsLine, ...finding }: Finding): string =>
@@ -49,6 +63,7 @@ export function fileLines(
         const next = row.section && `, then in ${row.section}`
         return style.dim(`    ... ${row.folded.length} unchanged lines${next}`)
       }
+      if (repeated?.paths.has(row.path ?? '')) return []
       const comments = row.anchors === undefined ? undefined : commentsOn?.(row.anchors)
       const isShort = row.parts.map(({ text }) => text).join('').length <= unmarkedColumnsMax
       return [
@@ -57,8 +72,16 @@ export function fileLines(
         ...(comments ?? []),
       ]
     }),
+    ...(repeated === undefined ? [] : [repeatedLine(file, repeated, style)]),
     ...sentenceLines(file.sentences, style),
   ]
+}
+
+function repeatedLine(file: ShownFile, { prefix, paths }: Repeated, style: Style): string {
+  const names = Array.from(paths, (path) => escapeLine(path.slice(file.prefix.length)))
+  return style.green(
+    `  * ${paths.size} more are new, with the same values as in ${escapeLine(prefix)} above (--verbose prints them): ${names.join(', ')}`,
+  )
 }
 
 /** Renders what a closed change wrote into a file. */

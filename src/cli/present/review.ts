@@ -92,7 +92,14 @@ function writeLines(
   const whole =
     stage === 'preview' ? ': add --json' : `${when}: countersign diff ${shortId(body.changeId)}`
   const jsonHint = stage === 'preview' ? undefined : hint
-  const options = { ...notes, defaults, pastDiff, jsonHint, wholeHint: `To see all${whole}` }
+  const options = {
+    ...notes,
+    detail,
+    defaults,
+    pastDiff,
+    jsonHint,
+    wholeHint: `To see all${whole}`,
+  }
   return flatLines([
     changeLines(diff, style, state, body.kind, options),
     rollbackDiff.length > 0 && [

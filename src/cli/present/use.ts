@@ -8,6 +8,7 @@ import {
   arrivalTexts,
 } from '../../domain/wording/review/index.js'
 import type { PreviewView } from '../../domain/queries/index.js'
+import type { Detail } from '../output.js'
 import type { Style } from '../terminal-text.js'
 import { contentLine } from './content.js'
 import { sentenceLines } from './diff-rows.js'
@@ -30,12 +31,16 @@ export function useLines(
 }
 
 /** Shows the writes of a choice that does not wait for the proof of the old values. */
-export function hurriedLines(diff: readonly ShownDiff[], style: Style): string[] {
+export function hurriedLines(diff: readonly ShownDiff[], style: Style, detail: Detail): string[] {
   return diff.flatMap((item) => {
     const [head = '', ...value] = writtenLines([item], style)
     const ofFlag = flagSentencesOf(item)
     if (ofFlag !== undefined)
-      return [head, ...sentenceLines(ofFlag, style), '    The old value is as the node reports it.']
+      return [
+        head,
+        ...sentenceLines(ofFlag, style, detail),
+        '    The old value is as the node reports it.',
+      ]
     const was = item.before === undefined ? 'not set' : contentLine(item.before)
     return [head, ...value, `    was ${was}, says the node`]
   })
