@@ -94,7 +94,7 @@ const innerDoors = [
   // So does a restore, which compares the caches of replicas with its backup.
   '^src/client/library/cache-file\\.ts$',
   // Every command that signs loads this file on demand. Through the index it would load the whole folder.
-  '^src/client/changes/drill\\.ts$',
+  '^src/client/changes/(drill|checking-signer)\\.ts$',
   // The same holds for `get`, which scripts call often.
   '^src/client/changes/adoption-if-known\\.ts$',
   // And for the commands that only read people and rules, or print a difference.

@@ -1,5 +1,6 @@
 /** All commands by name, grouped as in the help. A command's code is loaded only when it is called. */
 import type { CommandModule } from './command-module.js'
+import { proposing } from './dry-run.js'
 import type { FolderUse } from './find-cluster.js'
 import type { LearnTime } from './node-news.js'
 import type { topicSummaries } from './help-topics.js'
@@ -34,7 +35,7 @@ export interface CommandGroup {
 
 /** These files define several commands each, which they tell apart by name. */
 const decision = (): Promise<CommandModule> => import('./changes/decide.js')
-const personEdit = (): Promise<CommandModule> => import('./people/edit-person.js')
+const personEdit = proposing(() => import('./people/edit-person.js'))
 
 const setUp: CommandRows = {
   init: {
@@ -107,7 +108,7 @@ const operating: CommandRows = {
           'node add node-4 --as alice --key-file node-4.node-request.json',
           'node add node-4 --as alice --peer 10.0.0.14:7100',
         ],
-        load: () => import('./nodes/node-add.js'),
+        load: proposing(() => import('./nodes/node-add.js')),
       },
       replace: {
         summary: 'propose to replace a node with a new one, in one change',
@@ -115,7 +116,7 @@ const operating: CommandRows = {
           'node replace node-2 --as alice --with node-6',
           'node replace node-2 --as alice --with node-6 --peer 10.0.0.16:7100',
         ],
-        load: () => import('./nodes/node-replace.js'),
+        load: proposing(() => import('./nodes/node-replace.js')),
       },
       move: {
         summary: 'propose the new address of a node that has moved',
@@ -123,12 +124,12 @@ const operating: CommandRows = {
           'node move node-2 --as alice --to 10.0.0.13',
           'node move node-2 --as alice --to db2.example:7100:7200:7300',
         ],
-        load: () => import('./nodes/node-move.js'),
+        load: proposing(() => import('./nodes/node-move.js')),
       },
       remove: {
         summary: 'propose to remove a node from the cluster',
         examples: ['node remove node-4 --as alice'],
-        load: () => import('./nodes/node-remove.js'),
+        load: proposing(() => import('./nodes/node-remove.js')),
       },
       list: {
         summary: 'list the approved nodes and the role that each reports',
@@ -246,7 +247,7 @@ const operating: CommandRows = {
       'set-back': {
         summary: 'propose to set the log time back, after node clocks were ahead',
         examples: ['clock set-back --as alice'],
-        load: () => import('./cluster/clock-set-back.js'),
+        load: proposing(() => import('./cluster/clock-set-back.js')),
       },
     },
   },
@@ -264,7 +265,7 @@ const operating: CommandRows = {
     summary: 'propose changes that are active in other clusters, with proof',
     examples: ['federate --dir courier --yes'],
     learnsNodes: 'meanwhile',
-    load: () => import('./federation/federate.js'),
+    load: proposing(() => import('./federation/federate.js')),
   },
   federation: {
     summary: 'set up and inspect federation with other clusters',
@@ -275,7 +276,7 @@ const operating: CommandRows = {
           'federation follow INVITATION --as alice --carry /prod/shop/ --except /prod/shop/DB_URL --after 24h',
           'federation follow eu --as alice',
         ],
-        load: () => import('./federation/federation-follow.js'),
+        load: proposing(() => import('./federation/federation-follow.js')),
       },
       describe: {
         summary: 'print the document that another cluster needs to follow this one',
@@ -306,7 +307,7 @@ const changing: CommandRows = {
       'propose --as alice --seal /prod/payments/token=token.txt --for payments --title "A new token"',
       'propose --as alice --emergency --set /prod/payments/enabled=false --reason "Charged twice"',
     ],
-    load: () => import('./changes/propose.js'),
+    load: proposing(() => import('./changes/propose.js')),
   },
   preview: {
     summary: 'show the diff, the required approvals and the risk, without proposing',
@@ -316,7 +317,7 @@ const changing: CommandRows = {
   revise: {
     summary: 'propose a new revision of an open change, on the current values',
     examples: ['revise b634 --as alice --set /prod/payments/timeout_ms=2000'],
-    load: () => import('./changes/revise.js'),
+    load: proposing(() => import('./changes/revise.js')),
   },
   approve: {
     summary: 'review a change and approve exactly this content',
@@ -358,12 +359,12 @@ const changing: CommandRows = {
   rollback: {
     summary: 'roll back an active change, or propose a change that does',
     examples: ['rollback b634 --as dave', 'rollback b634 --as alice --propose'],
-    load: () => import('./changes/rollback.js'),
+    load: proposing(() => import('./changes/rollback.js')),
   },
   redact: {
     summary: "propose to withhold a past change's content, such as a pasted secret",
     examples: ['redact b634 --as alice --reason "It has a password"'],
-    load: () => import('./changes/redact.js'),
+    load: proposing(() => import('./changes/redact.js')),
   },
   stage: {
     summary: 'pause or resume a staged rollout',
@@ -389,7 +390,7 @@ const changing: CommandRows = {
       'allow scale --as alice --renew',
       'allow',
     ],
-    load: () => import('./standing/allow.js'),
+    load: proposing(() => import('./standing/allow.js')),
   },
   freeze: {
     summary: 'block changes for a while, e.g. over holidays or a launch',
@@ -400,7 +401,7 @@ const changing: CommandRows = {
           'freeze add "/prod/**" --as alice --from "friday 18:00" --until "monday 8:00" --reason "Holidays"',
           'freeze add /prod/payments/ --as alice --for "3 days" --reason "Black Friday"',
         ],
-        load: () => import('./policies/freeze-add.js'),
+        load: proposing(() => import('./policies/freeze-add.js')),
       },
       list: {
         summary: 'list current and planned freezes',
@@ -410,7 +411,7 @@ const changing: CommandRows = {
       lift: {
         summary: 'propose to end a freeze early',
         examples: ['freeze lift freeze-2026-12-24 --as alice'],
-        load: () => import('./policies/freeze-lift.js'),
+        load: proposing(() => import('./policies/freeze-lift.js')),
       },
     },
   },
@@ -477,12 +478,12 @@ const reading: CommandRows = {
       retire: {
         summary: 'propose to remove a service, with its keys, settings and rules',
         examples: ['services retire shop --as alice'],
-        load: () => import('./services/retire.js'),
+        load: proposing(() => import('./services/retire.js')),
       },
       rename: {
         summary: 'propose a new name for a service, its folder and its rules',
         examples: ['services rename shop store --identity shop.identity --as alice'],
-        load: () => import('./services/rename.js'),
+        load: proposing(() => import('./services/rename.js')),
       },
     },
   },
@@ -503,7 +504,7 @@ const reading: CommandRows = {
       'import shop.env --below /prod/shop/ --as alice --dry-run',
       'import config/ --below /prod/ --as alice --prune',
     ],
-    load: () => import('./settings/import.js'),
+    load: proposing(() => import('./settings/import.js')),
   },
   pull: {
     summary: "bring the cluster's changes into your files, and keep their comments",
@@ -538,12 +539,12 @@ const reading: CommandRows = {
       key: {
         summary: 'create the identity file of a service and its recipient document',
         examples: ['sealed key payments'],
-        load: () => import('./sealing/sealed-key.js'),
+        load: proposing(() => import('./sealing/sealed-key.js')),
       },
       reseal: {
         summary: 'seal secrets again for a new reader, or for the new identity of a service',
         examples: ['sealed reseal --for payments --identity payments.identity --as alice'],
-        load: () => import('./sealing/sealed-reseal.js'),
+        load: proposing(() => import('./sealing/sealed-reseal.js')),
       },
     },
   },
@@ -587,7 +588,7 @@ const reading: CommandRows = {
     summary: 'run an MCP server on stdio, so that an AI agent can read and propose',
     examples: ['mcp --as deploy-bot --model NAME-AND-VERSION', 'mcp --read-only'],
     learnsNodes: 'meanwhile',
-    load: () => import('./daemons/mcp.js'),
+    load: proposing(() => import('./daemons/mcp.js')),
   },
   token: {
     summary: 'print a read token for `curl` and other clients',
@@ -732,7 +733,7 @@ const deploying: CommandRows = {
     ],
     isVerdict: true,
     learnsNodes: 'first',
-    load: () => import('./deployments/gate.js'),
+    load: proposing(() => import('./deployments/gate.js')),
   },
   'verify-artifact': {
     summary: 'check offline that a receipt approves this artifact for this target',
@@ -752,7 +753,7 @@ const deploying: CommandRows = {
         examples: [
           'deployments revoke sha256:3f2a9c01b7de --for prod/payments --as alice --reason "It leaks card numbers"',
         ],
-        load: () => import('./deployments/deployments-revoke.js'),
+        load: proposing(() => import('./deployments/deployments-revoke.js')),
       },
     },
   },
@@ -815,7 +816,7 @@ const governing: CommandRows = {
       'invite --node node-4 --as alice',
     ],
     learnsNodes: 'first',
-    load: () => import('./people/invite.js'),
+    load: proposing(() => import('./people/invite.js')),
   },
   person: {
     summary: 'add, remove, rename or suspend a person, or change their groups',
@@ -827,12 +828,12 @@ const governing: CommandRows = {
           'person add bot --as alice --kind agent --sponsor alice --key-file bot.key-request.json',
           'person add detector-node-4 --as alice --kind service --beside node-4 --group detectors --key-file .countersign/nodes/node-4/detector.key-request.json',
         ],
-        load: () => import('./people/person-add.js'),
+        load: proposing(() => import('./people/person-add.js')),
       },
       remove: {
         summary: 'propose to remove a person, with keys and groups, in one change',
         examples: ['person remove bob --as alice --reason "Left the company"'],
-        load: () => import('./people/person-remove.js'),
+        load: proposing(() => import('./people/person-remove.js')),
       },
       groups: {
         summary: 'propose a new group, or that people join or leave groups',
@@ -840,7 +841,7 @@ const governing: CommandRows = {
           'person groups bob --as alice --join payments --leave operators',
           'person groups bob carol dave --create owners',
         ],
-        load: () => import('./people/person-groups.js'),
+        load: proposing(() => import('./people/person-groups.js')),
       },
       rename: {
         summary: 'propose a new display name for a person, or their accounts in CI systems',
@@ -890,17 +891,17 @@ const governing: CommandRows = {
       add: {
         summary: 'propose another key for a person, e.g. for a second laptop',
         examples: ['key add bob --as alice --key-file bob-laptop.key-request.json'],
-        load: () => import('./people/key-add.js'),
+        load: proposing(() => import('./people/key-add.js')),
       },
       replace: {
         summary: 'propose a new key for a person and revoke the old one, in one change',
         examples: ['key replace bob --as alice --key-file bob-laptop.key-request.json'],
-        load: () => import('./people/key-replace.js'),
+        load: proposing(() => import('./people/key-replace.js')),
       },
       revoke: {
         summary: 'propose to revoke a key that is lost, stolen or unused',
         examples: ['key revoke 0c27a6f1 --as alice --reason "Laptop stolen"'],
-        load: () => import('./people/key-revoke.js'),
+        load: proposing(() => import('./people/key-revoke.js')),
       },
       ack: {
         summary: 'acknowledge the log with a newly registered key, so that it can be used',

@@ -110,6 +110,7 @@ const hiddenDetails: ReadonlySet<string> = new Set([
   'texts',
   'isPrivate',
   'isRedacted',
+  'dryRun',
 ])
 
 /** Lists up to eight short details that the message does not already contain. */

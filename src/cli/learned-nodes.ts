@@ -32,17 +32,19 @@ export class LearnedNodes {
   readonly #environment: CliEnvironment
   /** As its folder has it. */
   readonly #cluster: ClusterDirectory
+  /** Where to keep what is learned. Undefined if nothing is kept. */
   readonly file: string | undefined
   #nodes: readonly ClusterNode[]
   #leader: string | undefined
   #tried = { digest: '', atMs: 0 }
 
-  constructor(environment: CliEnvironment, cluster: ClusterDirectory) {
+  constructor(environment: CliEnvironment, cluster: ClusterDirectory, isDryRun = false) {
     const list = listFolder(environment)
     this.#environment = environment
     this.#cluster = cluster
-    this.file = list && path.join(list, '.nodes', `${digestOf(cluster.directory)}.json`)
-    const stored = this.file === undefined ? undefined : readNodes(this.file, baseOf(cluster))
+    const file = list && path.join(list, '.nodes', `${digestOf(cluster.directory)}.json`)
+    this.file = isDryRun ? undefined : file
+    const stored = file === undefined ? undefined : readNodes(file, baseOf(cluster))
     this.#nodes = stored?.nodes ?? cluster.nodes
     if (stored === undefined) return
     this.#tried = { digest: textOf(stored['digest']), atMs: Number(stored['atMs']) }

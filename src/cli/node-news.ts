@@ -25,6 +25,7 @@ interface Context {
   readonly environment: CliEnvironment
   readonly output: Output
   readonly options: SharedOptions
+  readonly isDryRun: boolean
   readonly route: Pick<Route, 'via'>
   readonly eachNodeMs: number
   readonly readAsIfPrivate: ConnectOptions['readAsIfPrivate']
@@ -47,7 +48,7 @@ export class NodeNews {
 
   constructor(session: Context, cluster: ClusterDirectory, time: LearnTime) {
     this.#session = session
-    this.#known = new LearnedNodes(session.environment, cluster)
+    this.#known = new LearnedNodes(session.environment, cluster, session.isDryRun)
     this.source = {
       folder: cluster,
       via: session.route.via,

@@ -8,6 +8,7 @@ import { errorTable } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
 import { commandGroups, type CommandRow, type CommandRows } from './command-table.js'
 import { defineCommand, defineLater } from './command-module.js'
+import { asDryRunEnd, DryRunEnd, reportDryRun } from './dry-run.js'
 import { fileFailure, toExitCode, usage } from '../base/failures.js'
 import { guessedWords } from './guessed-words.js'
 import { commonOptionsOf, firstScreen, helpTopics, rareOptionsRemark } from './help.js'
@@ -55,8 +56,11 @@ export async function runCommandLine(
       return 0
     }
     refuseGuess(words.slice(at))
-    await program.parseAsync(words, { from: 'user' })
-    for (const { route, output } of sessions) route.remember(output)
+    const end = await program.parseAsync(words, { from: 'user' }).catch(asDryRunEnd)
+    for (const { route, output, isDryRun } of sessions) {
+      if (end instanceof DryRunEnd) reportDryRun(output, end)
+      if (!isDryRun) route.remember(output)
+    }
     await sessions.at(-1)?.finish()
     return sessions.at(-1)?.exitCode ?? 0
   } catch (thrown) {

@@ -13,6 +13,7 @@ import type {
 import type { AsyncSigner } from '../core/signing/index.js'
 import { escapeLine, shellWord } from './terminal-text.js'
 import { cancelled, usage } from '../base/failures.js'
+import { DryRunEnd, takesDryRun, type DryRun } from './dry-run.js'
 import { findCluster, type FolderUse, type FoundCluster } from './find-cluster.js'
 import { knownClusters } from './known-clusters.js'
 import type { LearnTime, NodeNews } from './node-news.js'
@@ -39,6 +40,8 @@ export interface Session {
   readonly dirOption: string
   /** `ticket` is set only by the commands that propose, and `notSecret` by those that take a text. */
   readonly options: SharedOptions & Pick<TextOptions, 'ticket' | 'notSecret'>
+  /** A command must then write no file, and send nothing but reads and previews. */
+  readonly isDryRun: boolean
   /** Reads genesis, the cluster id and the addresses. The result is cached. */
   readonly cluster: () => Promise<ClusterDirectory>
   /** Like `cluster`, but resolves to undefined if there is no cluster folder. */
@@ -76,8 +79,11 @@ export interface Session {
   readonly timeoutMs: () => number
   /** Aborts `stop` when the user interrupts the command. `done` removes the signal listeners. */
   readonly abortOnInterrupt: () => { readonly stop: AbortController; readonly done: () => void }
-  /** Asks for confirmation at the terminal, unless `--yes` is given. Without a terminal, `--yes` is required. */
-  readonly confirm: (question: string) => Promise<void>
+  /**
+   * Asks for confirmation at the terminal, unless `--yes` is given. Without a terminal, `--yes` is required.
+   * A dry run ends here, with `shown` as its result.
+   */
+  readonly confirm: (question: string, shown?: () => DryRun) => Promise<void>
   readonly resolve: (file: string) => string
   /** Called after the command has succeeded or was refused. It notes changes of the nodes for the next command, and never fails. */
   readonly finish: () => Promise<void>
@@ -131,6 +137,7 @@ export function createSession(
     clusterOption,
   })
   const resolve = (file: string): string => path.resolve(environment.workingDirectory, file)
+  const isDryRun = options.dryRun === true
   let found: FoundCluster | undefined
   const isTimeoutGiven = command.getOptionValueSourceWithGlobals('timeout') === 'cli'
   let cluster: Promise<ClusterDirectory> | undefined
@@ -160,6 +167,7 @@ export function createSession(
     },
     dirOption: options.dir === undefined ? '' : ` --dir ${shellWord(options.dir)}`,
     options,
+    isDryRun,
     resolve,
     afterDashes,
     exitCode: 0,
@@ -181,8 +189,9 @@ export function createSession(
       // Read the cluster folder first, so that its absence is reported before a missing key.
       const known = await session.cluster()
       const { person, signer } = await (await ownKey()).signatory()
-      const { signerFor } = await import('../client/changes/drill.js')
-      return { person, signer: signerFor(known, signer) }
+      const { guardedSigner } = await import('./guarded-signer.js')
+      const mayPropose = takesDryRun(command)
+      return { person, signer: guardedSigner(known, signer, { isDryRun, mayPropose }) }
     },
     async author() {
       const { person, signer } = await session.signer()
@@ -215,7 +224,8 @@ export function createSession(
           : new OwnKey({ ...session, person: () => person }, dial)
       return own.readAs({ clusterId, person, ...(audience !== undefined && { audience }) })
     },
-    async confirm(question) {
+    async confirm(question, shown) {
+      if (isDryRun) throw new DryRunEnd(shown?.())
       if (options.yes === true) return
       if (!environment.stdinIsTerminal || output.json) {
         throw usage(

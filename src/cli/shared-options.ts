@@ -18,6 +18,8 @@ export interface SharedOptions {
   readonly timeout?: string
   readonly audience?: string
   readonly yes?: true
+  /** Only the commands that propose take it. */
+  readonly dryRun?: true
   readonly passphraseFile?: string
 }
 

@@ -64,11 +64,11 @@ export async function checkAll(
 }
 
 async function checkOne(
-  { client, word, author, signer }: Decider,
+  { session, client, word, author, signer }: Decider,
   found: OpenChange,
 ): Promise<CountersignError | null> {
   // A preview would need a second touch of a hardware key, and the nodes check the real decision anyway.
-  if (signer.mayAskOwner === true) return null
+  if (signer.mayAskOwner === true && !session.isDryRun) return null
   const notAfter = await client.notAfter()
   const input = { ...author, notAfter, change: found.change }
   // The nodes only check that a rejection has a reason, so a placeholder is enough.

@@ -6,6 +6,7 @@ import type { Command } from 'commander'
 import { isOfDrill, isOpen } from '../../core/approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { signAsync, type CountersignClient, type SubmitResult } from '../../client/api/index.js'
 import {
@@ -33,6 +34,7 @@ import { cancelled, usage } from '../../base/failures.js'
 import { createLog } from '../output.js'
 import { decisionSheet } from '../present/change-sheet.js'
 import { decisionQuestion, codeLines, commentLines, type DecisionWord } from '../present/review.js'
+import { recapLines } from '../present/recap.js'
 import { gistOf } from '../present/risk.js'
 import { signingLines } from '../present/signing.js'
 import { checkTexts } from '../sealing/check-texts.js'
@@ -123,7 +125,7 @@ export async function decide(
   const { signer } = await session.signer()
   const author = await session.author()
   const client = await session.client()
-  const asks = session.options.yes !== true
+  const asks = session.options.yes !== true || session.isDryRun
   // The client caches the cluster's time. Fetching it in parallel with the reads saves a round trip.
   client.notAfter().catch(() => undefined)
   const how = { asker: author.person, showsDiff: !session.output.json }
@@ -388,15 +390,18 @@ async function show(
   const options = { word, person: author.person, style, detail, nowMs: environment.wallMs() }
   const [first] = changes
   const only = changes.length === 1 ? first?.reviewed : undefined
-  for (const found of changes) {
-    output.note(decisionSheet(found, options))
+  const printed: string[] = []
+  for (const [at, found] of changes.entries()) {
+    const sheet = decisionSheet(found, { ...options, above: changes.slice(0, at) })
+    pushAll(printed, sheet)
+    output.note(sheet)
     if (word === 'rollback')
       output.note(await insteadOfRollbackLines(session, author.person, found))
     const meaning = meaningOf(word, found.change)
     output.note(meaning === 'end' && earlyEndText, meaning === 'suspend' && suspensionText)
     if (only === undefined) output.note(codeLines(found.reviewed, options), '')
   }
-  output.note(notes)
+  output.note(endorses(word) && recapLines(changes, printed, style), notes)
   const asserts = first?.opened.body.asserts ?? []
   output.note(await signingLines(session, { ...signatory, asserts }, only))
 }

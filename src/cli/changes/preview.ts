@@ -8,23 +8,17 @@ import {
   readRequest,
   type ChangeOptions,
 } from './change-options.js'
-import {
-  needText,
-  plainWords,
-  timelyResult,
-  whyRulesApply,
-} from '../../domain/wording/review/index.js'
+import { plainWords, timelyResult } from '../../domain/wording/review/index.js'
 import { useLines } from '../present/use.js'
+import { needLines } from './foresee.js'
 import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
 import { titleOf } from '../../client/api/index.js'
 import {
   composeRoutine,
-  isChoice,
   askPreview,
   refusalOfSecrets,
   signedReason,
-  tierIn,
   verifiedSheet,
 } from '../../client/changes/index.js'
 import { escapeLine } from '../terminal-text.js'
@@ -120,15 +114,9 @@ export function define(command: Command, open: OpenSession): void {
           } else {
             lines.push(style.green('would be accepted'))
           }
-          for (const { policy, rule } of isChoice(use) ? [] : preview.rules) {
-            lines.push(
-              `  rule ${escapeLine(policy)}/${escapeLine(rule.id)}: ${needText(rule, tierIn(preview.risk), reviewed.body.kind)}`,
-            )
-          }
-          const paths = reviewed.body.ops.map(({ path }) => path)
           pushAll(
             lines,
-            whyRulesApply({ rules: preview.rules, paths }).map((why) => `  ${why}`),
+            needLines({ message, ...(use && { use }) }, preview).map((line) => `  ${line}`),
           )
           for (const event of preview.events) {
             if (event.kind !== 'stateChanged') continue

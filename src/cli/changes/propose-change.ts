@@ -50,6 +50,7 @@ import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { emptyMappingLines } from './empty-mapping-hint.js'
+import { dryRunJson, needLines, refusalIn } from './foresee.js'
 import { withLastsAdvice } from './lasts-option.js'
 import { reportSubmitted } from './outcome.js'
 import { rotationLines } from './rotation-lines.js'
@@ -162,7 +163,7 @@ async function confirmUnchanged(
   signer: AsyncSigner,
   compose: () => Promise<ComposedChange>,
 ): Promise<ComposedChange & { readonly isPreviewed: boolean }> {
-  const { output } = session
+  const { output, isDryRun } = session
   const asks = session.options.yes !== true
   let shown = await compose()
   let news: readonly string[] = []
@@ -170,17 +171,19 @@ async function confirmUnchanged(
     if (shown.isSetAlready) return { ...shown, isPreviewed: true }
     const isAtOnce = isChoice(shown.use)
     // The proof of an old value can take seconds. Nobody would read it before an unattended choice is in effect.
-    const isHurried = isAtOnce && !asks
-    // Skip the preview if it would go unread: with --json, or with --yes if it needs a touch of a hardware key.
+    const isHurried = isAtOnce && !asks && !isDryRun
+    // A preview that nobody reads is not worth a touch of a hardware key.
     const needsTouch = signer.description !== undefined
     // Times that the author chose are checked all the same, because only a preview refuses them.
     const { schedule, open, use, dependsOn } = shown.message.body
     const isTimed = (schedule ?? open ?? use ?? dependsOn) !== undefined
-    const isUnread = !isTimed && (output.json || (needsTouch && !asks))
+    const isUnread = needsTouch && !asks && !isTimed && !isDryRun
     const needsPreview = !isUnread && shown.preview === undefined
     const { message } = shown
-    // The preview is optional. If it fails, the proposal continues without a risk report.
-    const askPreview = () => previewMessage(client, message, signer).catch(() => undefined)
+    const askPreview = () =>
+      previewMessage(client, message, signer).catch((thrown: unknown) =>
+        CountersignError.from(thrown),
+      )
     // It runs beside the proofs, unless somebody would touch a key for a change that is then refused.
     const early = needsPreview && !needsTouch ? askPreview() : undefined
     const sheet = await verifiedSheet(session, shown.reviewed, !output.json && !isHurried)
@@ -188,11 +191,15 @@ async function confirmUnchanged(
     if (shown.isRewrite !== true) refuseUnchanged(reviewed.diff)
     if (needsTouch && needsPreview)
       output.note('Touch your key for the preview. Nothing is proposed yet.')
-    const preview = needsPreview ? await (early ?? askPreview()) : shown.preview
+    const answer = needsPreview ? await (early ?? askPreview()) : shown.preview
+    // If the preview fails, the proposal continues without a risk report. A dry run would have checked nothing.
+    if (answer instanceof CountersignError && isDryRun) throw answer
+    const preview = answer instanceof CountersignError ? undefined : answer
     const hints = isAtOnce || output.json ? [] : await emptyMappingLines(client, reviewed.diff)
-    if (asks && preview?.result.kind === 'refused') {
+    const refusal = refusalIn(preview)
+    if (refusal !== undefined) {
       output.note(news, hints)
-      throw withLastsAdvice(CountersignError.fromRefusal(preview.result.refusal))
+      await throwConflict(client, refusal, shown, compose)
     }
     refuseUntimely(preview, !asks)
     const { revision, title } = shown.message.body
@@ -208,10 +215,14 @@ async function confirmUnchanged(
       ...hints.map(style.yellow),
       ...useLines(shown.use, reviewed.body, preview).map(style.bold),
       ...droppedLines(shown, style),
+      ...(isDryRun && preview ? needLines(shown, preview) : []),
       ...(news.length === 0 ? [] : ['', ...news]),
     ]
     const review = isHurried
-      ? [...headLines(reviewed, { style, detail }), ...hurriedLines(shown.reviewed.diff, style)]
+      ? [
+          ...headLines(reviewed, { style, detail }),
+          ...hurriedLines(shown.reviewed.diff, style, detail),
+        ]
       : reviewLines(reviewed, { style, detail, notes })
     output.note(joinSections([review, remarks], detail))
     output.note(await signingLines(session, reviewed.body, reviewed))
@@ -220,6 +231,7 @@ async function confirmUnchanged(
       isAtOnce
         ? decisionQuestion('activate', [prompted])
         : proposalQuestion([{ ...prompted, ...gistIn(preview?.risk) }], revision),
+      () => ({ changes: [dryRunJson({ ...shown, reviewed }, preview)] }),
     )
     const agreed = { ...shown, isPreviewed: preview !== undefined }
     if (!asks) return agreed
@@ -237,7 +249,6 @@ function riskLines(
   reviewed: Reviewed,
   { remarkStyle, detail }: Output,
 ): readonly string[] {
-  if (preview?.result.kind === 'refused') return []
   const placed = pathsInFiles(reviewed.diff)
   const lines = previewLines(preview?.risk ?? null, remarkStyle, detail, placed, reviewed)
   return lines.length === 0 ? ['Risk: no report yet.'] : lines

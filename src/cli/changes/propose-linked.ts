@@ -11,7 +11,8 @@ import {
   openStates,
 } from '../../core/approval/index.js'
 import type { Hex16, Path } from '../../core/approval/index.js'
-import { failure, usage } from '../../base/failures.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { failure, ignoreFailure, usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import {
   composeRoutine,
@@ -37,6 +38,8 @@ import { withdrawOutdated } from '../deployments/withdraw-outdated.js'
 import type { Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
+import { asDryRunEnd } from '../dry-run.js'
+import { foresee, refusalIn } from './foresee.js'
 import { proposeChange } from './propose-change.js'
 import { ratingAuthor } from './rating-author.js'
 import { goesOn, waitBehind } from './wait-behind.js'
@@ -113,7 +116,7 @@ export async function proposeLinked(
 
   /** Returns the second change, which is a new one if the older version has made it stale. */
   async function awaitOlder(first: Hex16, { changeId, behind }: Placed): Promise<Hex16> {
-    if (behind === undefined) return changeId
+    if (behind === undefined || session.isDryRun) return changeId
     const queue = { older: behind, own: changeId }
     const { older, own } = await waitBehind(session, versions, queue, waitMs)
     const { state } = own.change
@@ -141,6 +144,7 @@ export async function proposeLinked(
     const unused = randomBytes(16).toString('hex')
     const changeId = first === undefined ? unused : linkedId(unused, first)
     const dependsOn = first === undefined ? request.dependsOn : [first]
+    if (first === undefined) await checkSecond(session, { ...request, ops: moved })
     const explained = await withCommits(session, request, ops)
     let author = await ratingAuthor(session)
     // The second change repeats the values of the first.
@@ -164,7 +168,11 @@ export async function proposeLinked(
   for (const ops of [puts, moved]) await refuseOlder(session, versions, person, ops)
   // This fails if the author may not read the second environment, before anything is proposed for the first.
   await findWriter(session, moved)
-  const { changeId: first } = await findOrPropose(puts)
+  const { changeId: first } = await findOrPropose(puts).catch((thrown: unknown) => {
+    throw asDryRunEnd(thrown).followedBy([
+      `A second change would set the same values under ${prefix}, and wait for this one.`,
+    ])
+  })
   const placed = await findOrPropose(moved, first)
   const queuedMs = performance.now()
   const second = await awaitOlder(first, placed)
@@ -184,6 +192,28 @@ function refuseReplaced({ change }: Version): void {
     'Nothing is left to do, because the newer job takes over.',
     { changeId },
   )
+}
+
+/** The link to the first change, which does not exist yet, has no bearing on these. */
+const ownRefusals: ReadonlySet<ErrorCode> = new Set([
+  'AUTHOR_NOT_ALLOWED',
+  'READERS_DIFFER',
+  'SCHEMA_INVALID',
+  'TICKET_REQUIRED',
+])
+
+/** Throws if the second change would be refused, before the first is signed. */
+async function checkSecond(session: Session, request: ChangeRequest): Promise<void> {
+  // Composing may need a touch of a hardware key.
+  if ((await session.signer()).signer.description !== undefined) return
+  const [client, author] = [await session.client(), await ratingAuthor(session)]
+  const composed = await composeRoutine(client, request, author).catch(ignoreFailure)
+  // A standing approval that nearly covers it may ask for the link.
+  if (composed === undefined || composed.remarks.length > 0) return
+  const refusal = refusalIn(await foresee(session, composed))
+  if (refusal === undefined || !ownRefusals.has(refusal.code)) return
+  session.output.note('Nothing was signed, because the second change would be refused.')
+  throw refusal
 }
 
 async function wouldBeAccepted(session: Session, { message }: ComposedChange): Promise<boolean> {

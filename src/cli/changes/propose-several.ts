@@ -8,6 +8,8 @@ import {
   type Path,
 } from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
+import { pushAll } from '../../base/lists.js'
+import { counted } from '../../base/wording.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { partMark } from '../../base/stored-marks.js'
 import {
@@ -35,6 +37,8 @@ import type { Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { warnOfUnreadable } from '../values/unreadable.js'
+import { asDryRunEnd, DryRunEnd } from '../dry-run.js'
+import { foresee, refusalIn } from './foresee.js'
 import { askToLeaveOut } from './leave-out.js'
 import { proposeChange } from './propose-change.js'
 import { ratingAuthor } from './rating-author.js'
@@ -87,12 +91,17 @@ async function proposePlan(
   // A value that is written meanwhile must make the change stale, and not be undone by it.
   const base = onBaseOf(plan.entries, null, client)
   const parts = composeLast ? [...plan.rewrites, composeLast] : plan.rewrites
-  return proposeEach(session, parts, async (part, _place, awaited) => {
-    const earlier = awaited.map(({ changeId }) => changeId)
+  const compose: ComposePart<(typeof parts)[number]> = async (part, _place, earlier) => {
     if (typeof part === 'function') return part(earlier)
     const rewrite = requestOfRewrite(plan, request, part, { earlier, count: parts.length })
     return { ...(await composeRewrite(session, base, rewrite)), isRewrite: true }
-  })
+  }
+  return proposeEach(
+    session,
+    parts,
+    compose,
+    (part) => typeof part === 'function' || part.losesNames,
+  )
 }
 
 /** A rollback could bring the old layout back. So a rewrite gets stages and a rollback only if the nodes or its author ask for them. */
@@ -175,16 +184,34 @@ async function splitIfLayout(
     .filter((put) => !isSameWritten(active.get(put.path), { kind: 'value', value: put.value }))
 }
 
-/** With `--json`, the result is that of the first change. If there are several, `changes` lists them all. */
+type ComposePart<Part> = (
+  part: Part,
+  place: string,
+  earlier: readonly Hex16[],
+) => Promise<ComposedChange>
+
+/**
+ * With `--json`, the result is that of the first change. If there are several, `changes` lists them all. The nodes can check a
+ * part that `waitsForEarlier` only once those exist. If they would refuse a part before that one, none is signed.
+ */
 export async function proposeEach<Part>(
   session: Session,
   parts: readonly Part[],
-  compose: (part: Part, place: string, earlier: readonly Awaited[]) => Promise<ComposedChange>,
+  compose: ComposePart<Part>,
+  waitsForEarlier: (part: Part) => boolean = () => false,
 ): Promise<readonly Awaited[]> {
   const { output } = session
   const isOne = parts.length === 1
   if (parts.length > 1)
     output.warn(`These are ${parts.length} separate changes. Each needs its own approvals.`)
+  const waiting = parts.findIndex((part, at) => at > 0 && waitsForEarlier(part))
+  const placeOf = (at: number): string => (isOne ? '' : partMark(at + 1, parts.length))
+  // These parts only count the earlier ones.
+  const drafts = parts
+    .slice(0, waiting < 0 ? parts.length : waiting)
+    .map((part, at) => () => compose(part, placeOf(at), Array<Hex16>(at).fill('')))
+  if (session.isDryRun && parts.length > 0) await showEach(session, drafts, parts.length)
+  await checkLater(session, drafts)
   const changes: object[] = []
   const result: Output['result'] = (value, lines) => {
     if (output.json && !isOne) changes.push(value)
@@ -192,11 +219,42 @@ export async function proposeEach<Part>(
   }
   let proposed: readonly Awaited[] = []
   for (const [at, part] of parts.entries()) {
-    const place = isOne ? '' : partMark(at + 1, parts.length)
-    const earlier = proposed
+    const earlier = proposed.map(({ changeId }) => changeId)
     const signing = { ...session, output: { ...output, result } }
-    proposed = [...earlier, ...(await proposeChange(signing, () => compose(part, place, earlier)))]
+    proposed = [
+      ...proposed,
+      ...(await proposeChange(signing, () => compose(part, placeOf(at), earlier))),
+    ]
   }
   if (changes.length > 0) output.result({ ...changes[0], changes }, () => [])
   return proposed
+}
+
+type Draft = () => Promise<ComposedChange>
+
+async function checkLater(session: Session, [first, ...later]: readonly Draft[]): Promise<void> {
+  // Composing may need a touch of a hardware key.
+  if (later.length === 0 || (await session.signer()).signer.description !== undefined) return
+  // This stops a plain secret before a later part can take it to a node.
+  await first?.()
+  for (const draft of later) {
+    const composed = await draft()
+    const refusal = refusalIn(await foresee(session, composed))
+    if (refusal === undefined) continue
+    const { title } = composed.message.body
+    session.output.note(`Nothing was signed, because "${escapeLine(title)}" would be refused.`)
+    throw refusal
+  }
+}
+
+/** A dry run goes on after the first question, so that it shows every change that can be checked. */
+async function showEach(session: Session, drafts: readonly Draft[], count: number): Promise<never> {
+  const changes: object[] = []
+  for (const draft of drafts) {
+    const end = await proposeChange(session, draft).catch(asDryRunEnd)
+    if (end instanceof DryRunEnd) pushAll(changes, end.changes)
+    session.output.note('')
+  }
+  const rest = `${counted(count - drafts.length, 'further change')} would follow, which the nodes can check only once these exist.`
+  throw new DryRunEnd({ changes, further: drafts.length < count ? [rest] : [] })
 }

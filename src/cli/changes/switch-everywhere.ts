@@ -1,6 +1,7 @@
 /** `propose --all-clusters`: uses a switch in each of the user's clusters. */
 import { badInput, failure, usage } from '../../base/failures.js'
 import { composeRoutine, isChoice } from '../../client/changes/index.js'
+import { asDryRunEnd, reportDryRun } from '../dry-run.js'
 import { reportEachCluster } from '../each-cluster.js'
 import { hasCluster, knownClusters } from '../known-clusters.js'
 import type { Session } from '../session.js'
@@ -30,7 +31,11 @@ export async function switchEverywhere(
     session.output.warn(
       `${escapeLine(directory)} is not in your list of clusters, and is left out.`,
     )
-  await reportEachCluster(session, clusters, (own) => useSwitch(own, options))
+  await reportEachCluster(session, clusters, (own) =>
+    useSwitch(own, options).catch((thrown: unknown) => {
+      reportDryRun(own.output, asDryRunEnd(thrown))
+    }),
+  )
 }
 
 async function useSwitch(session: Session, options: ChangeOptions & WaitOptions): Promise<void> {

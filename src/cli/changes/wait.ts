@@ -58,7 +58,7 @@ export async function thenWait(
   command: (session: Session) => Promise<readonly Awaited[]>,
 ): Promise<void> {
   const { output } = session
-  if (wait === undefined) {
+  if (wait === undefined || session.isDryRun) {
     await command(session)
     return
   }

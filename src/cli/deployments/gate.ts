@@ -24,6 +24,7 @@ import {
 } from '../../tasks/pipeline-gate/index.js'
 import { requestedByOption, requestersOf } from '../changes/requesters.js'
 import type { OpenSession } from '../command-module.js'
+import { asDryRunEnd } from '../dry-run.js'
 import { explain } from '../failure-text.js'
 import { approvalJson, approvalLines, policyOption, provenLevelOption } from './approval.js'
 import {
@@ -35,11 +36,12 @@ import {
 } from './artifact.js'
 import { ciRunOf, type CiRun } from './ci-run.js'
 import { cloneOf } from './clone.js'
-import { badInput, outputFailure, usage } from '../../base/failures.js'
+import { badInput, failure, outputFailure, usage } from '../../base/failures.js'
 import { createLog, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { addTextOptions, notSecretOption, type TextOptions } from '../shared-options.js'
 import { parseDurationText, parseTime } from '../../base/time-text.js'
+import { shortId } from '../../base/short-id.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { addManifestOptions, loadManifest, refuseWithoutManifest } from './manifest.js'
 import { mistakeIn } from './mistaken-file.js'
@@ -125,7 +127,12 @@ export function define(command: Command, open: OpenSession): void {
       }
       await refuseUnwritable(session, text, options)
       const log = createLog(session)
-      const { approval, receipt } = await passGate(session, log, request)
+      const { approval, receipt } = await passGate(session, log, request).catch(throwUnapproved)
+      if (session.isDryRun) {
+        // A job must not go on with the receipt or the manifest of an earlier run.
+        const message = `Change ${shortId(approval.changeId)} has approved this. A dry run writes no receipt.`
+        throw failure('DEPLOYMENT_PENDING', message, withoutDryRun, { dryRun: true, changes: [] })
+      }
       await write(session.resolve(options.receipt), 'receipt', receipt)
       if (manifest !== undefined) await handOver({ session, log }, manifest, options)
       const how = { style: output.style, nowMs: environment.wallMs() }
@@ -133,6 +140,15 @@ export function define(command: Command, open: OpenSession): void {
         approvalLines(approval, options.receipt, how),
       )
     })
+}
+
+const withoutDryRun = 'Run it again without --dry-run.'
+
+/** Exit code 0 would let a job deploy. */
+function throwUnapproved(thrown: unknown): never {
+  const { changes } = asDryRunEnd(thrown)
+  const message = 'This needs an approval. A dry run proposes nothing.'
+  throw failure('DEPLOYMENT_PENDING', message, withoutDryRun, { dryRun: true, changes })
 }
 
 async function passGate(
@@ -182,7 +198,7 @@ Running it again is safe: it finds the same change. Exit codes:
    12  rejected or withdrawn
    13  expired
    14  stale: the path, the change or its rules were changed
-   15  not decided within --wait; the change stays open
+   15  not decided within --wait; the change stays open. Also ends a dry run
    16  the approval was revoked
    19  a newer version waits or is approved, or the release was rolled back
   130  interrupted; the change stays open
@@ -204,7 +220,7 @@ async function requestOf(
     subject,
     level,
     trust: await trustOf(session, options),
-    waitMs: wait === '0' ? 0 : parseTime(wait),
+    waitMs: wait === '0' || session.isDryRun ? 0 : parseTime(wait),
     reasons: [reason, run.started].flatMap((line) => (line?.trim() ? line : [])),
     requesters: requestersOf(session, options.requestedBy),
     trustsOneNode: options.trustOneNode === true,

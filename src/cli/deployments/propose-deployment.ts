@@ -16,6 +16,7 @@ import {
 } from '../../client/changes/index.js'
 import {
   composeDeployment,
+  hasLostRace,
   sendDeployment,
   type Proposal,
 } from '../../tasks/pipeline-gate/index.js'
@@ -30,6 +31,7 @@ import {
 import { plainWords } from '../../domain/wording/review/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { findApplyFaults } from '../../domain/risk/index.js'
+import { dryRunJson, foresee, needLines, refusalIn } from '../changes/foresee.js'
 import { ratingAuthor } from '../changes/rating-author.js'
 import { lookUpRequesters } from '../changes/requesters.js'
 import type { Output } from '../output.js'
@@ -81,10 +83,22 @@ export async function proposeDeployment(
   const { message, reviewed } = composed
   // A preview costs a risk analysis, and a touch of a hardware key. So it is for a chosen time, or a person who reads it.
   const isRead = !isAgent && session.options.yes !== true && signer.description === undefined
-  const preview =
-    isRead || open !== undefined
+  const preview = session.isDryRun
+    ? await foresee(session, composed)
+    : isRead || open !== undefined
       ? await previewMessage(client, message, signer).catch(() => undefined)
       : undefined
+  const advised = (thrown: unknown): CountersignError => {
+    const error = explainUnsatisfiable(thrown, asked)
+    if (error.code !== 'AUTHOR_NOT_ALLOWED') return error
+    const next = `Check --for, and that a rule lets ${author.person} propose on ${subject.path.replace(/[^/]+$/, '')}. See docs/guides/deployments.md#set-it-up.`
+    return withAdvice(error, next, plainWords(error.message))
+  }
+  const refusal = refusalIn(preview)
+  if (refusal !== undefined) {
+    if (await hasLostRace(client, message.body, refusal)) return false
+    throw advised(refusal)
+  }
   refuseUntimely(preview, true)
   const options = { style: log.remarkStyle, detail: session.output.detail }
   const end = isAgent
@@ -93,16 +107,16 @@ export async function proposeDeployment(
   log.note(reviewLines(await verifiedSheet(session, reviewed), options), end)
   log.note(composed.remarks ?? [], nodeWarningLines(preview, log.remarkStyle))
   for (const warning of await applyWarnings(client, proposal)) log.note(escapeLine(warning))
+  if (session.isDryRun && preview) log.note(needLines(composed, preview))
   // An agent is never prompted, even if its CI runner provides a terminal.
-  if (!isAgent) await session.confirm(proposalQuestion([{ title: message.body.title }]))
-  try {
-    return await sendDeployment(client, composed, signer)
-  } catch (thrown) {
-    const error = explainUnsatisfiable(thrown, asked)
-    if (error.code !== 'AUTHOR_NOT_ALLOWED') throw error
-    const next = `Check --for, and that a rule lets ${author.person} propose on ${subject.path.replace(/[^/]+$/, '')}. See docs/guides/deployments.md#set-it-up.`
-    throw withAdvice(error, next, plainWords(error.message))
+  if (!isAgent || session.isDryRun) {
+    await session.confirm(proposalQuestion([{ title: message.body.title }]), () => ({
+      changes: [dryRunJson(composed, preview)],
+    }))
   }
+  return sendDeployment(client, composed, signer).catch((thrown: unknown) => {
+    throw advised(thrown)
+  })
 }
 
 /** Nothing opens a sealed value inside a release, so the usual advice would not work. */
@@ -129,7 +143,7 @@ export async function fallBack(
   change: ChangeView,
 ): Promise<void> {
   const lapse = change.explanation.blocked.find(({ code }) => lapsedCodes.has(code))
-  if (lapse === undefined) return
+  if (lapse === undefined || session.isDryRun) return
   const author = await ratingAuthor(session).catch(ignoreFailure)
   if (author?.person !== change.author) return
   const { clusterId } = author

@@ -25,6 +25,7 @@ import {
   type Surveyed,
 } from '../../tasks/federation/index.js'
 import { reportCourier } from './courier-report.js'
+import { showFederation } from './federation-status.js'
 import { openRoutes, routeHelp } from './routes.js'
 import { failureJson } from '../output.js'
 import type { Session } from '../session.js'
@@ -44,6 +45,11 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (texts: readonly string[], { once }: { readonly once?: true }) => {
       const session = open()
       const { person, signer } = await session.signer()
+      if (session.isDryRun) {
+        session.actAs(person)
+        await showFederation(session, texts)
+        return
+      }
       await acknowledgeIfNew(session, person, signer)
       const routes = await openRoutes(session, texts)
       if (session.options.yes !== true) {

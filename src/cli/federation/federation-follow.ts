@@ -36,6 +36,8 @@ import {
 import { keyDocument, makeKeyRequest, writePublicFiles } from '../../tasks/provisioning/index.js'
 import { proposeEach } from '../changes/propose-several.js'
 import type { OpenSession } from '../command-module.js'
+import { DryRunEnd } from '../dry-run.js'
+import { exists } from '../../base/durable-files.js'
 import { clusterOf, connectTo } from '../join/cluster-files.js'
 import { findOrMakeKey } from '../join/find-or-make-key.js'
 import { joinAsMember } from '../join/member.js'
@@ -98,6 +100,13 @@ async function follow(session: Session, source: string, options: Options): Promi
   const before = write && documentIn('federation', write)
   // Joining waits for people, so all that can be refused here is refused first.
   const terms = termsIn(options, before)
+  if (
+    session.isDryRun &&
+    (invitation !== undefined || !(await exists(keyFileOf(folder, options.courier))))
+  ) {
+    const text = `This would set up ${folder} for the courier from ${name}, and then propose what this cluster needs to follow it.`
+    throw new DryRunEnd({ further: [text] })
+  }
   const key = await prepareCourier({ ...away, directory: folder }, cluster, options.courier)
   courierOps(await readGovernance(client, cluster.genesis), key)
 
@@ -188,7 +197,7 @@ async function prepareCourier(
   const { directory, environment } = session
   const { clusterId, genesisBytes } = cluster
   const file = keyFileOf(directory, person)
-  if (!hasCluster(directory)) {
+  if (!hasCluster(directory) && !session.isDryRun) {
     const genesis = new TextDecoder().decode(genesisBytes)
     await writePublicFiles(directory, { ...cluster, genesis }, cluster)
   } else if ((await readClusterDirectory(directory)).clusterId !== clusterId) {
@@ -197,7 +206,7 @@ async function prepareCourier(
       'Name a new folder with --out.',
     )
   }
-  await makeSecretFolder(path.dirname(file))
+  if (!session.isDryRun) await makeSecretFolder(path.dirname(file))
   const { signer } = await findOrMakeKey(session, { person, file, isHuman: false })
   const holder = { clusterId, person, nowMs: environment.wallMs() }
   return keyDocument(await makeKeyRequest(holder, signer, ['propose']))

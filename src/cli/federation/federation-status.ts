@@ -35,42 +35,45 @@ interface Answer {
 }
 
 export function define(command: Command, open: OpenSession): void {
-  command.argument('[cluster...]', routeHelp).action(async (texts: readonly string[]) => {
-    const session = open()
-    const { output } = session
-    const viewer = await viewerOf(session)
-    const routes = await openRoutes(session, texts)
-    const answers = await Promise.all(routes.map((route) => answerOf(route, viewer)))
-    for (const { there } of routes) there.close()
-    const shown = answers.map((one) => ({ ...one, changes: withoutOldHistory(one.changes) }))
-    output.result({ clusters: answers.map(answerJson) }, () => [
-      ...table(
-        ['CLUSTER', 'CHANGE', 'THERE', 'HERE', 'PROPOSAL', 'ROLLBACK', 'TITLE'],
-        shown.flatMap((answer) =>
-          answer.changes.map((one) => [
-            answer.name,
-            shortId(one.there.changeId),
-            stateText(one.there.state, output.style),
-            hereText(one, session.environment.wallMs(), output.style),
-            one.here.last?.changeId.slice(0, 8) ?? '-',
-            one.back.last?.changeId.slice(0, 8) ?? '-',
-            escapeLine(one.there.title),
-          ]),
-        ),
+  command
+    .argument('[cluster...]', routeHelp)
+    .action((texts: readonly string[]) => showFederation(open(), texts))
+}
+
+export async function showFederation(session: Session, texts: readonly string[]): Promise<void> {
+  const { output } = session
+  const viewer = await viewerOf(session)
+  const routes = await openRoutes(session, texts)
+  const answers = await Promise.all(routes.map((route) => answerOf(route, viewer)))
+  for (const { there } of routes) there.close()
+  const shown = answers.map((one) => ({ ...one, changes: withoutOldHistory(one.changes) }))
+  output.result({ clusters: answers.map(answerJson) }, () => [
+    ...table(
+      ['CLUSTER', 'CHANGE', 'THERE', 'HERE', 'PROPOSAL', 'ROLLBACK', 'TITLE'],
+      shown.flatMap((answer) =>
+        answer.changes.map((one) => [
+          answer.name,
+          shortId(one.there.changeId),
+          stateText(one.there.state, output.style),
+          hereText(one, session.environment.wallMs(), output.style),
+          one.here.last?.changeId.slice(0, 8) ?? '-',
+          one.back.last?.changeId.slice(0, 8) ?? '-',
+          escapeLine(one.there.title),
+        ]),
       ),
-      ...whyLines(shown),
-    ])
-    output.note('Only changes that became active there since a prefix is followed are listed.')
-    const leftOut = countIn(answers) - countIn(shown)
-    if (leftOut > 0 && !output.json)
-      output.note(`Older changes that need nothing: ${leftOut}. --json lists them.`)
-    for (const { name, outdated, error } of answers) {
-      for (const note of outdated ?? []) output.warn(escapeLine(note))
-      if (error === undefined) continue
-      session.exitCode ||= errorTable[error.code].exit
-      output.warn(`${name}: ${escapeLine(error.message)} (${error.code})`)
-    }
-  })
+    ),
+    ...whyLines(shown),
+  ])
+  output.note('Only changes that became active there since a prefix is followed are listed.')
+  const leftOut = countIn(answers) - countIn(shown)
+  if (leftOut > 0 && !output.json)
+    output.note(`Older changes that need nothing: ${leftOut}. --json lists them.`)
+  for (const { name, outdated, error } of answers) {
+    for (const note of outdated ?? []) output.warn(escapeLine(note))
+    if (error === undefined) continue
+    session.exitCode ||= errorTable[error.code].exit
+    output.warn(`${name}: ${escapeLine(error.message)} (${error.code})`)
+  }
 }
 
 const countIn = (answers: readonly Answer[]): number =>

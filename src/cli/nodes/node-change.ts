@@ -39,6 +39,7 @@ import {
 } from '../../tasks/provisioning/index.js'
 import { proposeOps } from '../changes/propose-change.js'
 import { replaceFile } from '../../base/replace-file.js'
+import { asDryRunEnd } from '../dry-run.js'
 import { canConfirm } from '../people/await-request.js'
 import { codeOption, type RequestChoice } from '../people/invited.js'
 import type { Session } from '../session.js'
@@ -127,6 +128,7 @@ export async function proposeNewNode(
   const role = options.learner === true ? 'learner' : 'voter'
   const common = {
     cluster,
+    isDryRun: session.isDryRun,
     owner: options.owner ?? person,
     role,
     authorityKeyFile: authorityKeyFileOf(session, options),
@@ -152,7 +154,7 @@ export async function proposeNewNode(
   // The mailboxes forget a certificate when their nodes restart, so it is issued again.
   if (invited !== undefined && present !== undefined) await enrolledNode(common, invited.request)
   await forgetRemovedNodes(session, members)
-  await putClusterNode(session.directory, {
+  await putClusterNode(session, {
     id,
     client: hostPort(place.host, place.clientPort),
     status: hostPort(place.host, place.statusPort),
@@ -193,7 +195,7 @@ export async function proposeNewNode(
   }
   if (instead !== undefined && present === undefined) session.output.note(stopLine(instead))
   if (invited !== undefined) {
-    await leaveCertificate(session, id)
+    if (!session.isDryRun) await leaveCertificate(session, id)
     const [nodeChangeId] = changeIds
     const services = { ...invited, id, reason, nodeChangeId, isAside: false }
     const changeId = await proposeServices(session, services)
@@ -392,7 +394,12 @@ async function submitNodes(
       { ...session, output: { ...output, result } },
       { ops: proposal.ops, title, reason },
       proposal.json,
-    )
+    ).catch((thrown: unknown) => {
+      const { companions = [] } = proposal
+      throw asDryRunEnd(thrown).followedBy(
+        companions.map(({ subject }) => `${subject} would be proposed too, if it is needed.`),
+      )
+    })
     changeId = proposed?.changeId
   }
   invariant(changeId !== undefined, 'The change of a node has no id.')
@@ -450,8 +457,10 @@ function isSame(a: GenesisNode, b: GenesisNode): boolean {
   return fields.every((field) => a[field] === b[field])
 }
 
-export async function putClusterNode(directory: string, node: ClusterNode): Promise<void> {
-  await update(directory, (nodes) => [...nodes.filter(({ id }) => id !== node.id), node])
+type Folder = Pick<Session, 'directory' | 'isDryRun'>
+
+export async function putClusterNode(folder: Folder, node: ClusterNode): Promise<void> {
+  await update(folder, (nodes) => [...nodes.filter(({ id }) => id !== node.id), node])
 }
 
 /** A listed node that has no history still waits for its approval, so it stays. */
@@ -462,17 +471,17 @@ async function forgetRemovedNodes(
   const client = await session.client()
   for (const { id } of (await readClusterDirectory(session.directory)).nodes) {
     if (members.some((node) => node.id === id)) continue
-    if (await wasRemoved(client, id)) await dropClusterNode(session.directory, id)
+    if (await wasRemoved(client, id)) await dropClusterNode(session, id)
   }
 }
 
-/** Returns true if cluster.json changed. */
-export async function dropClusterNode(directory: string, id: string): Promise<boolean> {
-  return update(directory, (nodes) => nodes.filter((node) => node.id !== id))
+/** Returns true if cluster.json listed it. */
+export async function dropClusterNode(folder: Folder, id: string): Promise<boolean> {
+  return update(folder, (nodes) => nodes.filter((node) => node.id !== id))
 }
 
 async function update(
-  directory: string,
+  { directory, isDryRun }: Folder,
   change: (nodes: readonly ClusterNode[]) => readonly ClusterNode[],
 ): Promise<boolean> {
   const file = path.join(directory, 'cluster.json')
@@ -481,6 +490,6 @@ async function update(
   const nodes = change(cluster.nodes)
   const after = `${JSON.stringify({ ...cluster, nodes }, null, 2)}\n`
   if (after === before) return false
-  await replaceFile(file, after)
+  if (!isDryRun) await replaceFile(file, after)
   return true
 }

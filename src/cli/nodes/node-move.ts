@@ -88,7 +88,7 @@ export function define(command: Command, open: OpenSession): void {
       // Update the local cluster.json now. Other users learn the address from the nodes.
       if (known !== undefined) {
         const { client: clientAddress, status } = place
-        await putClusterNode(session.directory, { ...known, client: clientAddress, status })
+        await putClusterNode(session, { ...known, client: clientAddress, status })
       }
     })
 }

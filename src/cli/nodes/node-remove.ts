@@ -2,6 +2,7 @@ import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
 import { nodePath, readNodes, wasRemoved } from '../../client/changes/governed-documents.js'
+import { DryRunEnd } from '../dry-run.js'
 import { endKeysWith, endLeftKeys } from './end-keys.js'
 import { dropClusterNode, proposeNodes, reportNothingToPropose } from './node-change.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
@@ -18,10 +19,14 @@ export function define(command: Command, open: OpenSession): void {
       const members = await readNodes(client)
       const known = members.map((node) => node.id)
       if (!known.includes(id)) {
-        const wasListed = await dropClusterNode(session.directory, id)
+        const wasListed = await dropClusterNode(session, id)
         const changeId = (await wasRemoved(client, id)) ? await endLeftKeys(session) : undefined
         if (!wasListed && changeId === undefined)
           throw badInput(`There is no node ${id}.`, `Nodes: ${known.join(', ')}.`)
+        if (session.isDryRun)
+          throw new DryRunEnd({
+            further: [`${id} is not a member, and would be removed from cluster.json.`],
+          })
         reportNothingToPropose(
           session,
           { node: id, ...(changeId !== undefined && { keys: { changeId } }) },

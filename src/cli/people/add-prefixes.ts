@@ -14,7 +14,8 @@ import { openRevision, type ProposedOp } from '../../client/api/index.js'
 import { servicePath, withDefaultPrefixes } from '../../client/api/invitations/index.js'
 import { canonicalText, type Json } from '../../core/signing/index.js'
 import { putDocument, putPerson } from '../../client/changes/governed-documents.js'
-import { mayAsk, type Session } from '../session.js'
+import type { Session } from '../session.js'
+import { canConfirm } from './await-request.js'
 import type { TextOptions } from '../shared-options.js'
 import { idTaken } from './invitation-subject.js'
 import { checkInvitedPrefixes } from './invited-prefixes.js'
@@ -38,7 +39,7 @@ export async function addPrefixes(
   const { output } = session
   const client = await session.client()
   const { record, prefixes, ops } = planOf(person, await readService(client, id), given)
-  if (session.options.yes !== true && !mayAsk(session))
+  if (!canConfirm(session))
     throw idTaken(id, `To let it read ${prefixes.join(' and ')}, add --yes.`)
   const { sealAgain, warnings } = await checkInvitedPrefixes(session, { ...record, prefixes })
   for (const warning of warnings) output.warn(warning)

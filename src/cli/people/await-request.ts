@@ -15,8 +15,8 @@ import { findInvited } from './invited.js'
 const askEveryMs = 1000
 
 /** False if nobody would confirm the proposal that follows the wait. */
-export function canConfirm({ options, environment, output }: Session): boolean {
-  return options.yes === true || (environment.stdinIsTerminal && !output.json)
+export function canConfirm({ options, environment, output, isDryRun }: Session): boolean {
+  return options.yes === true || isDryRun || (environment.stdinIsTerminal && !output.json)
 }
 
 /** Returns false if the user stops waiting. */

@@ -39,6 +39,17 @@ export async function keepStandingApprovals(
   }
 }
 
+/** For a dry run, in which the change has no id yet. */
+export async function stoppedStandingTexts(
+  { client, cluster }: Session,
+  effects: Pick<Effects, 'after' | 'losers'>,
+): Promise<readonly string[]> {
+  const stopped = await findStoppedStanding(await client(), (await cluster()).genesis, effects)
+  return stopped.map(
+    ({ name }) => `This would stop the standing approval ${name}, unless it is renewed.`,
+  )
+}
+
 async function findStopped(
   session: Session,
   { changeId, after, losers }: Removal,

@@ -26,6 +26,7 @@ import {
 import { shortCode } from '../../core/signing/index.js'
 import { readGovernance, readNodes } from '../../client/changes/governed-documents.js'
 import { refuseInviter, subjectText } from '../../tasks/people/index.js'
+import { DryRunEnd } from '../dry-run.js'
 import type { ClosedSecret } from '../sealing/closed-secrets.js'
 import type { Session } from '../session.js'
 import { escapeLine, plainStyle, shellWord } from '../terminal-text.js'
@@ -82,6 +83,15 @@ export async function makeInvitation(
     const checked = await checkInvitedPrefixes(session, { name: one.id, prefixes })
     sealAgain.set(one.id, checked.sealAgain)
     pushAll(warnings, checked.warnings)
+  }
+  if (session.isDryRun) {
+    for (const warning of warnings) session.output.warn(warning)
+    const whom = [subject, ...others].map((one) => subjectText(one))
+    throw new DryRunEnd({
+      further: [
+        `This would invite ${whom.join(' and ')}. A change follows once the request arrives.`,
+      ],
+    })
   }
   const listed = nodes.filter((node) => node.joined !== true || members.includes(node.id))
   const invitation = await signInvitation(pinsOf(cluster, listed), offer, signer, others)

@@ -11,7 +11,8 @@ import { affectedJson, affectedRows } from '../policies/affected-changes.js'
 import type { Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
 import { approveAllLine, renewalsJson } from '../standing/renew.js'
-import { keepStandingApprovals } from './keep-standing.js'
+import { asDryRunEnd } from '../dry-run.js'
+import { keepStandingApprovals, stoppedStandingTexts } from './keep-standing.js'
 import { findLeftBehind, leftBehindLines } from './left-behind.js'
 
 export interface IdentityPlan extends IdentityChange {
@@ -80,7 +81,11 @@ export async function proposeIdentity(
       approvals,
       delay: delay ?? null,
     },
-  )
+  ).catch(async (thrown: unknown) => {
+    const end = asDryRunEnd(thrown)
+    await first.report?.()
+    throw end.followedBy(await stoppedStandingTexts(session, effects))
+  })
   output.note(first.next ?? [])
   const changeId = proposed?.changeId ?? ''
   const further = await first.followUp?.(changeId)

@@ -36,8 +36,8 @@ export function define(command: Command, open: OpenSession): void {
         await proposeRecipient(session, service, options)
         return
       }
-      if ((title ?? reason ?? ticket) !== undefined)
-        throw usage('--title, --reason and --ticket need --fingerprint.')
+      if ((title ?? reason ?? ticket) !== undefined || session.isDryRun)
+        throw usage('--title, --reason, --ticket and --dry-run need --fingerprint.')
       // The usual advice, to found a cluster, is wrong on the machine of a service.
       const { directory, problem } = session.found()
       if (problem === undefined) await readClusterFolder(directory, inviteText(service))

@@ -11,14 +11,20 @@ import { keyDocument, makeKeyRequest, writePublicFiles } from '../../tasks/provi
 import { generateSigner, writeKeyFile } from '../../core/signing/key-file.js'
 import type { WantedKeys, NewKeys } from '../../tasks/service-lifecycle/index.js'
 import { makeSecretFolder } from '../../base/out-of-git.js'
-import { identityFileOf, scopeFileOf, trialKeyFileOf, writeScope } from '../joined-services.js'
+import {
+  identityFileOf,
+  keyFileOf,
+  scopeFileOf,
+  trialKeyFileOf,
+  writeScope,
+} from '../joined-services.js'
 import { readSigner } from '../local-files.js'
 import type { Session } from '../session.js'
 
 /** The folder is apart from the old one, where a second service would make `exec` ask which is meant. */
 export const keyFolderOf = (session: Session, id: Id): string => session.resolve(`${id}-keys`)
 
-/** A second run finds the keys of the first. */
+/** A second run finds the keys of the first. A dry run keeps its new keys nowhere. */
 export async function findOrMakeKeyFolder(session: Session, wanted: WantedKeys): Promise<NewKeys> {
   const { id, prefixes, prefix } = wanted
   const folder = keyFolderOf(session, id)
@@ -32,18 +38,25 @@ export async function findOrMakeKeyFolder(session: Session, wanted: WantedKeys):
       'Move it away, or run this in another folder.',
     )
   }
-  await makeSecretFolder(folder)
-  await writePublicFiles(
-    folder,
-    { ...cluster, genesis: new TextDecoder().decode(cluster.genesisBytes) },
-    cluster,
-  )
-  await writeScope(scopeFileOf(folder, id), cluster, { prefixes, prefix, former: [], revision: 0 })
+  if (!session.isDryRun) {
+    await makeSecretFolder(folder)
+    await writePublicFiles(
+      folder,
+      { ...cluster, genesis: new TextDecoder().decode(cluster.genesisBytes) },
+      cluster,
+    )
+    await writeScope(scopeFileOf(folder, id), cluster, {
+      prefixes,
+      prefix,
+      former: [],
+      revision: 0,
+    })
+  }
   const keys = [
-    await findOrMakeKey(session, id, path.join(folder, 'people', `${id}.key.pem`), 'report'),
+    await findOrMakeKey(session, id, keyFileOf(folder, id), 'report'),
     await findOrMakeKey(session, id, trialKeyFileOf(folder, id), 'check'),
   ]
-  return { keys, recipient: await findOrMakeIdentity(identityFileOf(folder, id), wanted) }
+  return { keys, recipient: await findOrMakeIdentity(session, identityFileOf(folder, id), wanted) }
 }
 
 async function findOrMakeKey(
@@ -52,30 +65,33 @@ async function findOrMakeKey(
   file: string,
   use: KeyUse,
 ): Promise<PersonKey> {
-  const { environment } = session
-  await makeSecretFolder(path.dirname(file))
-  if (!(await exists(file))) await writeKeyFile(file, generateSigner())
+  const { environment, isDryRun } = session
+  const made = (await exists(file)) ? undefined : generateSigner()
+  if (!isDryRun) {
+    await makeSecretFolder(path.dirname(file))
+    if (made !== undefined) await writeKeyFile(file, made)
+  }
+  const signer = made ?? (await readSigner(environment, { person, file }))
   const holder = {
     clusterId: (await session.cluster()).clusterId,
     person,
     nowMs: environment.wallMs(),
   }
-  return keyDocument(
-    await makeKeyRequest(holder, await readSigner(environment, { person, file }), [use]),
-  )
+  return keyDocument(await makeKeyRequest(holder, signer, [use]))
 }
 
 async function findOrMakeIdentity(
+  { isDryRun }: Session,
   file: string,
   { identity, recipient }: WantedKeys,
 ): Promise<string> {
-  await makeSecretFolder(path.dirname(file))
+  if (!isDryRun) await makeSecretFolder(path.dirname(file))
   // The private key stays on the service's machines, where its operator copies it into this folder.
   if (identity === undefined && recipient !== undefined) return recipient
   const earlier = (await exists(file)) ? await readTextFile(file) : ''
   const added = identity ?? (earlier === '' ? (await generateIdentity()).secret : '')
   const text = earlier.includes(added) ? earlier : `${earlier}${added}\n`
-  await replaceFile(file, text, 0o600)
+  if (!isDryRun) await replaceFile(file, text, 0o600)
   const own = await recipientsIn(text)
   return own.find((one) => one === recipient) ?? own[0] ?? ''
 }

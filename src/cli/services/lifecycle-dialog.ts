@@ -8,6 +8,7 @@ import type {
   ProposedParts,
 } from '../../tasks/service-lifecycle/index.js'
 import { decide } from '../changes/decide.js'
+import { dryRunJson, foresee, refusalIn } from '../changes/foresee.js'
 import { leftOpenNotice } from '../deployments/withdraw-outdated.js'
 import { reviewLines, proposalQuestion } from '../present/review.js'
 import { signingLines } from '../present/signing.js'
@@ -16,6 +17,7 @@ import { escapeLine } from '../terminal-text.js'
 
 export function lifecycleDialog(session: Session): LifecycleDialog {
   return {
+    refusalOf: async (part) => refusalIn(await foresee(session, part)),
     confirm: (parts) => confirm(session, parts),
     async activate(changeId) {
       await decide(session, 'activate', [changeId], {})
@@ -39,7 +41,9 @@ async function confirm(
   }
   output.note(remarks.map((text) => style.yellow(escapeLine(text))))
   if (changes[0] !== undefined) output.note(await signingLines(session, changes[0].message.body))
-  await session.confirm(proposalQuestion([{ title }]))
+  await session.confirm(proposalQuestion([{ title }]), () => ({
+    changes: changes.map((one) => dryRunJson(one)),
+  }))
 }
 
 export function printProposed(

@@ -45,7 +45,6 @@ export function define(command: Command, open: OpenSession): void {
       '--pull-request',
       'in a pipeline: keep one change for the pull request, and activate it on the merge',
     )
-    .option('--dry-run', 'only show what would be proposed')
     .option(...waitOption('all reporting replicas run the values'))
     .addHelpText('after', remarks)
     .action(async (place: string, given: ImportOptions) => {
@@ -53,9 +52,6 @@ export function define(command: Command, open: OpenSession): void {
       const options = { ...given, retry: (given.retry ?? []).map(retriedId) }
       if ((options.perChange ?? 0) > limits.largeOpsMax) {
         throw usage(`--per-change is at most ${limits.largeOpsMax}.`)
-      }
-      if (options.dryRun === true && options.wait !== undefined) {
-        throw usage('--dry-run proposes nothing to wait for.', 'Leave out --wait or --dry-run.')
       }
       if (options.pullRequest === true) {
         await importPullRequest(session, place, options)
@@ -69,7 +65,9 @@ export function define(command: Command, open: OpenSession): void {
           importReporter(session),
           async () => {
             const plan = await proposeImport(signing, client, task, done)
-            return options.wait === undefined ? [] : awaitedOf(client, plan, done)
+            return options.wait === undefined || session.isDryRun
+              ? []
+              : awaitedOf(client, plan, done)
           },
           task.asked,
         ),

@@ -22,13 +22,14 @@ export async function openCopy(
   const { environment, output, resolve } = session
   const { clusterId } = await session.cluster()
   let isWarned = false
-  const state = await LocalState.open(await importsFolderOf(session), (why) => {
+  const warn = (why: string): void => {
     if (isWarned) return
     isWarned = true
     output.warn(
       `the next import cannot tell your edits from the cluster's changes. Set XDG_STATE_HOME to a folder that you can write. (${escapeLine(why)})`,
     )
-  })
+  }
+  const state = await LocalState.open(await importsFolderOf(session), warn, session.isDryRun)
   const files = options.identity?.map((file) => readIdentities(session, file))
   const secrets = new KnownSecrets(state, {
     identity: files && (await Promise.all(files)).join('\n'),

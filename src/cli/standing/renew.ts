@@ -19,6 +19,7 @@ import { signAsync } from '../../client/api/index.js'
 import { plainWords } from '../../domain/wording/review/index.js'
 import { standingText } from '../../domain/wording/documents/index.js'
 import { putDocument } from '../../client/changes/governed-documents.js'
+import { dryRunJson, foresee, refusalIn } from '../changes/foresee.js'
 import { failureJson } from '../output.js'
 import { signingLines } from '../present/signing.js'
 import type { Session } from '../session.js'
@@ -68,6 +69,7 @@ export async function proposeRenewals(
   const { signer } = await session.signer()
   const author = await session.author()
   const drafts: (ComposedChange & { readonly name: string })[] = []
+  const renewals: Renewal[] = []
   for (const { view, text, isRenewable } of due) {
     output.note(isRenewable ? text : `Left out: ${text}`)
     if (!isRenewable) continue
@@ -80,15 +82,25 @@ export async function proposeRenewals(
       asserts: [],
       dependsOn: [],
     }
-    drafts.push({ name, ...(await composeChange(client, request, author)) })
-    output.note(`  Its renewal: ${escapeLine(standingText(document, timeText))}`)
+    const composed = await composeChange(client, request, author)
+    const preview = await foresee(session, composed)
+    const error = refusalIn(preview)
+    if (error === undefined) {
+      drafts.push({ name, ...composed, preview })
+      output.note(`  Its renewal: ${escapeLine(standingText(document, timeText))}`)
+    } else if (session.isDryRun) throw error
+    else {
+      renewals.push({ name, error })
+      output.note(`  Its renewal would be refused: ${escapeLine(plainWords(error.message))}`)
+    }
   }
   const body = drafts[0]?.message.body
-  if (body === undefined) return []
+  if (body === undefined) return renewals
   if (isDrillFolder(await session.cluster())) refuseProductionChange(body)
   output.note(await signingLines(session, body))
-  await session.confirm(`Propose ${counted(drafts.length, 'renewal')}?`)
-  const renewals: Renewal[] = []
+  await session.confirm(`Propose ${counted(drafts.length, 'renewal')}?`, () => ({
+    changes: drafts.map((one) => dryRunJson(one, one.preview)),
+  }))
   for (const { name, message } of drafts) {
     try {
       await client.propose(await signAsync(message, signer))

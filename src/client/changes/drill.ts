@@ -4,6 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { ClusterDirectory } from '../api/index.js'
 import { payloadType, type AsyncSigner } from '../../core/signing/index.js'
+import { checkingSigner } from './checking-signer.js'
 
 type Folder = Pick<ClusterDirectory, 'restores'>
 type Proposal = Pick<ProposeBody, 'changeId' | 'asserts'>
@@ -29,24 +30,7 @@ export function refuseProductionChange(proposal: Proposal): void {
 /** In a drill's folder, wraps the signer so that it refuses any proposal for production, whichever command made it. */
 export function signerFor(folder: Folder, signer: AsyncSigner): AsyncSigner {
   if (!isDrillFolder(folder)) return signer
-  const { keyId, publicKeySpki, mayAskOwner, description } = signer
-  return {
-    keyId,
-    publicKeySpki,
-    ...(mayAskOwner !== undefined && { mayAskOwner }),
-    ...(description !== undefined && { description }),
-    sign(message) {
-      const proposal = proposalIn(message)
-      if (proposal !== null) refuseProductionChange(proposal)
-      return signer.sign(message)
-    },
-  }
-}
-
-/** Returns the proposal in the bytes to sign (DSSE's PAE), or null for any other message. */
-function proposalIn(message: Uint8Array): Proposal | null {
-  const text = new TextDecoder().decode(message)
-  const head = /^DSSEv1 \d+ (\S+) \d+ /.exec(text)
-  if (head?.[1] !== payloadType('propose')) return null
-  return JSON.parse(text.slice(head[0].length)) as Proposal
+  return checkingSigner(signer, (type, body) => {
+    if (type === payloadType('propose')) refuseProductionChange(JSON.parse(body) as Proposal)
+  })
 }

@@ -104,15 +104,21 @@ export async function sendDeployment(
     await client.propose(await signAsync(message, signer))
     return true
   } catch (thrown) {
-    const { code } = CountersignError.from(thrown)
-    if (conflictCodes.has(code)) return false
-    // From feature level 11, the nodes refuse a proposal with the id of another person's change as a forbidden
-    // revision.
-    const { changeId, revision } = message.body
-    if (revision === 1 && !errorTable[code].retryable && (await isTaken(client, changeId)))
-      return false
+    if (await hasLostRace(client, message.body, CountersignError.from(thrown))) return false
     throw thrown
   }
+}
+
+/** Reports whether the refusal only means that another proposal was faster. */
+export async function hasLostRace(
+  client: CountersignClient,
+  { changeId, revision }: ComposedChange['message']['body'],
+  { code }: CountersignError,
+): Promise<boolean> {
+  if (conflictCodes.has(code)) return true
+  // From feature level 11, the nodes refuse a proposal with the id of another person's change as a forbidden
+  // revision.
+  return revision === 1 && !errorTable[code].retryable && (await isTaken(client, changeId))
 }
 
 /** Approvers must see each earlier objection, and that they have approved this before. */

@@ -41,6 +41,8 @@ export interface AddedNodeRequest {
   readonly members: readonly GenesisNode[]
   readonly nowMs: number
   readonly dataLater?: true
+  /** Only the document is wanted: no file is written, and no certificate is issued. */
+  readonly isDryRun?: boolean
 }
 
 /** Creates the folder, or reuses that of an earlier run for the same node. */
@@ -54,6 +56,7 @@ export async function addedNode(request: AddedNodeRequest): Promise<GenesisNode>
   const detector = generateSigner()
   const keys = { ...newNodeKeys(), analyser, detector }
   const document = nodeDocument(place, keys, { owner, role })
+  if (request.isDryRun === true) return document
   await createFolder(folder, memberFile, async (draft) => {
     await writeNodeFolder(draft, {
       authority,
@@ -82,6 +85,7 @@ export async function enrolledNode(
   const { cluster, alsoNames } = request
   const { place, keys } = handed
   const authority = await authorityOf(cluster, request.authorityKeyFile)
+  if (request.isDryRun === true) return nodeDocument(place, keys, request)
   await writeEnrolment(cluster.directory, {
     place,
     genesis: decodeLeniently(cluster.genesisBytes),

@@ -10,6 +10,8 @@ export interface PartsToConfirm {
 }
 
 export interface LifecycleDialog {
+  /** Returns how the nodes would refuse the part now, if that can be found out. */
+  readonly refusalOf: (part: ComposedChange) => Promise<CountersignError | undefined>
   /** Rejects unless the author wants to propose these changes. */
   readonly confirm: (parts: PartsToConfirm) => Promise<void>
   /** Lets the author review and activate the approved end of a rename. */

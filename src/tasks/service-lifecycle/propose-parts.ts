@@ -65,7 +65,15 @@ export async function proposeParts(
   const compose = (part: Part, at: number, isUnstaged: boolean): Promise<ComposedChange> =>
     composePart(access, holdings, whole, { part, ids: ids.slice(0, at + 1), isUnstaged })
   const composed: ComposedChange[] = []
-  for (const [at, part] of parts.entries()) composed.push(await compose(part, at, true))
+  for (const [at, part] of parts.entries()) {
+    const change = await compose(part, at, true)
+    const refusal = await dialog.refusalOf(change)
+    // A later part depends on changes that do not exist yet, and the nodes check only its author before that.
+    const isFinal =
+      at === 0 ? refusal?.code !== 'STAGES_REQUIRED' : refusal?.code === 'AUTHOR_NOT_ALLOWED'
+    if (refusal !== undefined && isFinal) throw refusedPart(part, refusal)
+    composed.push(change)
+  }
   await dialog.confirm({ title, changes: composed, remarks })
   const sent: ComposedChange[] = []
   for (const [at, part] of parts.entries()) {
@@ -74,13 +82,8 @@ export async function proposeParts(
         await sendWithStagesIfNeeded(access, dialog, composed[at], () => compose(part, at, false)),
       )
     } catch (thrown) {
-      const error = CountersignError.from(thrown)
       await withdrawParts(access, dialog, ids.slice(0, at), 'A later part was not proposed.')
-      throw withAdvice(
-        error,
-        `Nothing has changed. ${error.code === 'TICKET_REQUIRED' ? 'Add --ticket URL' : 'Correct that'}, and run this again.`,
-        `Cannot ${part.what}. ${plainWords(error.message)}`,
-      )
+      throw refusedPart(part, CountersignError.from(thrown))
     }
   }
   const changes = sent.map(({ message: { body, digest } }) => ({
@@ -94,6 +97,14 @@ export async function proposeParts(
     ids[0] ??
     ''
   return { changeId, changes, remarks }
+}
+
+function refusedPart({ what }: Part, error: CountersignError): CountersignError {
+  return withAdvice(
+    error,
+    `Nothing has changed. ${error.code === 'TICKET_REQUIRED' ? 'Add --ticket URL' : 'Correct that'}, and run this again.`,
+    `Cannot ${what}. ${plainWords(error.message)}`,
+  )
 }
 
 /** `ids` end with the part's own. It depends on all earlier parts, so it waits if any of them is undone. */

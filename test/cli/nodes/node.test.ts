@@ -208,7 +208,7 @@ await t.test('certificate renew leaves out removed nodes, running or not', async
   const nodes = hosts.flatMap((host, at) => ['--node', `node-${at + 1}=${host}`])
   await run(['init', '--example', '--dir', 'd', ...nodes], { workingDirectory })
   const lone = await loneMachine(path.join(workingDirectory, 'd'))
-  await dropClusterNode(path.join(workingDirectory, 'd'), 'node-3')
+  await dropClusterNode({ directory: path.join(workingDirectory, 'd'), isDryRun: false }, 'node-3')
   // Every address claims it, and only that of node-2 may be believed.
   const status = () => Promise.resolve({ nodeId: 'node-2', removed: true } as StatusView)
   const how = { workingDirectory, client: { ...lone, status } }

@@ -85,6 +85,10 @@ await t.test(
     t.same(await openHere(), [])
     t.notMatch(await once(), /error|warning/)
     t.match(await follow('eu'), { result: { unchanged: true } })
+    t.match(await follow('eu', '--after=1h', '--dry-run'), {
+      result: { changes: [{ title: 'Follow eu' }] },
+    })
+    t.same(await openHere(), [])
   },
 )
 
@@ -133,6 +137,8 @@ await t.test(
       ...texts,
     )
     t.match(await status(), /is due, and the nodes would take it[^]*which has not come here/)
+    t.match(await outputOf('federate', '--dry-run', '--dir', courier), /the nodes would take it/)
+    t.same(await openHere(), [])
     await once()
     const [first = '', second = ''] = await openHere()
     t.match(await review(first), /not carried: \/prod\/shop\/URL[^]*MAIL_PASSWORD is missing/)

@@ -35,6 +35,7 @@ client.getService = ({ name }) => {
 }
 
 const dialog: LifecycleDialog = {
+  refusalOf: () => Promise.resolve(undefined),
   confirm: () => Promise.resolve(),
   activate: unexpected,
   warn: unexpected,

@@ -15,6 +15,7 @@ export class LocalState {
   readonly #folder: string | undefined
   readonly #key: KeyObject
   readonly #onFailure: (why: string) => void
+  readonly #isReadOnly: boolean
   /** The records as they were last read or written, by file name. */
   readonly #texts = new Map<string, string>()
 
@@ -22,23 +23,27 @@ export class LocalState {
     folder: string | undefined,
     key: Uint8Array,
     onFailure: (why: string) => void,
+    isReadOnly: boolean,
   ) {
     this.#folder = folder
     this.#key = createSecretKey(key)
     this.#onFailure = onFailure
+    this.#isReadOnly = isReadOnly
   }
 
-  /** Without a usable folder, the state lasts as long as this object. */
+  /** Without a usable folder, or if it is read-only, what is written lasts as long as this object. */
   static async open(
     folder: string | undefined,
     onFailure: (why: string) => void = () => undefined,
+    isReadOnly = false,
   ): Promise<LocalState> {
     try {
-      if (folder !== undefined) return new LocalState(folder, await openKey(folder), onFailure)
+      const key = folder === undefined ? undefined : await (isReadOnly ? readKey : openKey)(folder)
+      if (key !== undefined) return new LocalState(folder, key, onFailure, isReadOnly)
     } catch (thrown) {
       onFailure(messageOf(thrown))
     }
-    return new LocalState(undefined, randomBytes(keyBytes), onFailure)
+    return new LocalState(undefined, randomBytes(keyBytes), onFailure, isReadOnly)
   }
 
   fingerprint(...parts: readonly string[]): string {
@@ -63,7 +68,7 @@ export class LocalState {
     const text = `${this.fingerprint(file, json)}\n${json}\n`
     if (this.#texts.get(file) === text) return
     this.#texts.set(file, text)
-    if (this.#folder === undefined) return
+    if (this.#folder === undefined || this.#isReadOnly) return
     const target = path.join(this.#folder, file)
     try {
       await replaceFile(target, text, 0o600)
@@ -77,6 +82,13 @@ export class LocalState {
   #fileOf(name: readonly string[]): string {
     return `${name[0] ?? ''}-${this.fingerprint(JSON.stringify(name))}`
   }
+}
+
+async function readKey(folder: string): Promise<Uint8Array | undefined> {
+  const found = await readFile(path.join(folder, 'key')).catch((thrown: unknown) => {
+    if (systemCodeOf(thrown) !== 'ENOENT') throw thrown
+  })
+  return found?.length === keyBytes ? found : undefined
 }
 
 /** The key is linked into place, so that two first commands agree on one and neither reads half of it. */
