@@ -110,10 +110,14 @@ async function proposeParts(
   // A value that is written meanwhile must make its rewrite stale, and not be undone by it.
   const base = onBaseOf(plan.entries, null, client)
   const parts = partsOfRedaction(redaction, replacement, plan, randomBytes(8).toString('hex'))
-  const proposed = await proposeEach(session, parts, async ({ kind, request }) =>
-    kind === 'rewrite'
-      ? { ...(await composeRewrite(session, base, request)), isRewrite: true }
-      : composeChange(client, request, author),
+  const proposed = await proposeEach(
+    session,
+    parts,
+    async ({ kind, request }) =>
+      kind === 'rewrite'
+        ? { ...(await composeRewrite(session, base, request)), isRewrite: true }
+        : composeChange(client, request, author),
+    ({ request }) => request.dependsOn.length > 0,
   )
   const ids = proposed.map(({ changeId }) => changeId)
   if (ids.length > 1) session.output.note(approveAllLine(session, ids))

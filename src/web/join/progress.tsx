@@ -8,7 +8,7 @@ import { useKeyStatus } from '../keys/key-status.js'
 import type { Signer } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Notice, Panel } from '../parts/layout.js'
-import { Age } from '../parts/time.js'
+import { Upcoming } from '../parts/time.js'
 import { linkTo } from '../routes.js'
 
 interface ProgressProps {
@@ -70,7 +70,7 @@ export function Progress({ signer, advice, children }: ProgressProps) {
         {state === 'waiting' && (
           <>
             Your approvals count in changes that are proposed after the cool-off, which ends{' '}
-            {countsFrom === undefined ? 'later' : <Age ms={countsFrom} />}.
+            {countsFrom === undefined ? 'later' : <Upcoming ms={countsFrom} />}.
           </>
         )}
       </p>

@@ -8,7 +8,7 @@ import { FailureNote } from '../parts/answered.js'
 import { Badge, Id } from '../parts/badge.js'
 import { Notice, Panel } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
-import { Age, Time } from '../parts/time.js'
+import { Time, Upcoming } from '../parts/time.js'
 import { linkTo } from '../routes.js'
 import { saveFile } from '../save-file.js'
 import { currentAudience } from '../store.js'
@@ -105,7 +105,7 @@ function KeyState({ of: key }: { readonly of: KeyStanding | undefined }) {
             'after its waiting time'
           ) : (
             <>
-              <Age ms={key.countsFrom} /> or later
+              <Upcoming ms={key.countsFrom} /> or later
             </>
           )}
         </Badge>

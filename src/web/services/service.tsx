@@ -10,6 +10,8 @@ import { PageHeader, Panel } from '../parts/layout.js'
 import { onDemand } from '../parts/on-demand.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo, routeWith, type Query } from '../routes.js'
+import { RelatedNotices } from '../related/related.js'
+import { useRelated } from '../related/use-related.js'
 import { FreezeNotice } from '../timeline/freezes.js'
 import { PasteLink, takesFiles } from '../values/paste/paste-link.js'
 import { CellFacts } from './cell-facts.js'
@@ -114,6 +116,7 @@ function Card({ service, cell }: { readonly service: ServiceDetail; readonly cel
       {folder !== '' && health !== 'restricted' && (
         <>
           <RollbackNotice path={folder} />
+          <RelatedToFolder folder={folder} />
           <FreezeNotice path={folder} />
           <p class="buttons">
             {takesFiles(folder) && <EditLink service={service.name} />}
@@ -123,6 +126,12 @@ function Card({ service, cell }: { readonly service: ServiceDetail; readonly cel
       )}
     </Panel>
   )
+}
+
+/** The card lists the changes that wait to write the folder already. */
+function RelatedToFolder({ folder }: { readonly folder: string }) {
+  const related = useRelated({ path: folder }) ?? []
+  return <RelatedNotices of={related.filter(({ relation }) => relation !== 'edit')} />
 }
 
 function PlaceLink({ place }: { readonly place: string }) {

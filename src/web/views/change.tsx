@@ -139,6 +139,7 @@ function PinnedRevision({ latest: given }: { readonly latest: OpenedChange }) {
 function ChangeSheet({ shown, latest, onReview }: DecideProps) {
   const { change, opened, report } = shown
   const { body, contentDigest } = opened
+  const person = useSigner()?.person
   const isReview = awaitsSignatures(change)
   const follows = isOpen(change) ? linkText(body) : undefined
   const units = change.activation && (
@@ -164,7 +165,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
             </details>
             <RareActions change={change} />
           </div>
-          <Decide {...{ shown, latest, onReview }} />
+          <Decide key={person} {...{ shown, latest, onReview }} />
         </aside>
         <div class="content stack">
           {isRolledBack(change) && <RollbackNotice changeId={body.changeId} />}

@@ -41,7 +41,9 @@ export function standingText(
 
 /** Returns a sentence for each flag with what all its steps have in common. They are safe to print. */
 export function stepsTexts({ choices = [] }: StandingApproval): readonly string[] {
-  return restsOf(choices, {}).map((rest) => `${rest.replace(/^i/, 'I')}.`)
+  return restsOf(choices, {}).map(
+    (rest) => `${rest.replace(/^./, (first) => first.toUpperCase())}.`,
+  )
 }
 
 function restsOf(choices: readonly Choice[], style: FlagStyle): readonly string[] {

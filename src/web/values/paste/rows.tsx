@@ -4,6 +4,7 @@ import { contentLine, escapeLine } from '../../../domain/wording/review/index.js
 import type { PasteChoice, PasteDoubt, PasteRow } from '../../../tasks/file-sync/index.js'
 import { Table, type Column } from '../../parts/table.js'
 import { UserText } from '../../parts/user-text.js'
+import { taskLink } from '../../people/links.js'
 
 const rowsAtOnce = 100
 const valueLengthMax = 60
@@ -17,8 +18,7 @@ const doubtTexts: Readonly<Record<PasteDoubt, string>> = {
     'The file turns a value into a folder here, or the reverse. To keep this, those settings are left out.',
   'drops secret': 'This would delete a sealed secret of the list.',
   renamed: 'This is as long as a sealed secret that the file lacks. Is it that secret, renamed?',
-  'no reader':
-    'This looks like a secret, and no service could open it here. Invite the service first.',
+  'no reader': 'This looks like a secret, and no service could open it here.',
 }
 
 function labelOf(choice: PasteChoice, { edit, shown, doubt }: PasteRow): string {
@@ -121,6 +121,7 @@ function Finding({ row: { edit, shown, doubt, lastWrite, chosen } }: { readonly 
         </span>
       )}
       {doubt !== undefined && <span>{doubtTexts[doubt]}</span>}
+      {doubt === 'no reader' && <a href={taskLink('invite')}>Invite the service first</a>}
       {doubt !== undefined && lastWrite !== undefined && lastWrite.changeId !== '' && (
         <span class="quiet">
           {lastWrite.author === ''
