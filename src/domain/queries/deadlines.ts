@@ -36,6 +36,9 @@ import {
 import { findReplaced } from '../../core/state-machine/stages/replacement.js'
 import { findStalled } from '../../core/state-machine/temporary/end.js'
 
+/** If log time is older than this, the next command is preceded by a Tick. */
+export const idleAfterMs = 10_000
+
 /**
  * Reports whether a Tick may have an effect before any deadline, given whether it might before these events. What
  * tallies make due is a deadline of {@link timedPendingOf}, so the steps of a rollout with reports need no other Tick.

@@ -359,3 +359,21 @@ await t.test('a preview on an idle cluster knows that a new day has begun', asyn
   t.match(resultAt(harness.now), { refusal: { code: 'QUOTA_EXCEEDED' } })
   t.same(resultAt(harness.now + day), { kind: 'accepted' })
 })
+
+await t.test('a preview on an idle cluster knows that a cool-off has ended', async (t) => {
+  const harness = new StateMachineHarness({ genesis: { coolOff: '1h' } })
+  const set = {
+    '/sys/people/frank': json(person('frank')),
+    [`/sys/keys/${signerOf('frank').keyId}`]: json(harness.newKey('frank')),
+    '/sys/groups/operators': json(group('operators', ['alice', 'bob', 'frank'])),
+  }
+  harness.carry({ by: 'alice', set }, ['bob', 'carol'])
+  harness.acknowledge('frank')
+  harness.tick(minute)
+  const resultAt = (nowMs: number) => {
+    const fields = { by: 'alice', set: { '/prod/a': 1 }, notAfter: nowMs + hour }
+    return harness.machine.reads.preview(harness.proposeCommand(fields), nowMs).result
+  }
+  t.match(resultAt(harness.now + minute), { refusal: { code: 'POLICY_UNSATISFIABLE' } })
+  t.same(resultAt(harness.now + 2 * hour), { kind: 'accepted' })
+})

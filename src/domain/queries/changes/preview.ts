@@ -20,7 +20,8 @@ import { findReplaced } from '../../../core/state-machine/stages/replacement.js'
 import { isChoice } from '../../../core/state-machine/standing/use.js'
 import { contentAfter, type Parts } from '../../../core/state-machine/state/config-tree.js'
 import { inOwnSlice, loadValues } from '../../../core/state-machine/state/large-change.js'
-import { dayOf, type ChangeRow } from '../../../core/state-machine/state/records.js'
+import type { ChangeRow } from '../../../core/state-machine/state/records.js'
+import { idleAfterMs } from '../deadlines.js'
 import { safeguardsOf, type Proposal } from '../risk/subject.js'
 import { withTiming } from '../timing/timing-view.js'
 import type { DiffView, PreviewView } from '../views.js'
@@ -86,11 +87,11 @@ export function previewOf(
   }
   if (dependsOnClock(signed)) return attempt(command, verifyPreview, look, nowMs)
   const seen = attempt(command, verifyPreview, look)
-  const isOfEarlierDay = dayOf(nowMs ?? 0) > dayOf(context.state.logTime)
-  if (seen.result.kind === 'accepted' || !isOfEarlierDay) return seen
-  // A client sends nothing that was refused here, so no Tick would ever start the new day of a quota.
-  const today = attempt(command, verifyPreview, look, nowMs)
-  return today.result.kind === 'accepted' ? today : seen
+  const isIdle = (nowMs ?? 0) - context.state.logTime > idleAfterMs
+  if (seen.result.kind === 'accepted' || !isIdle) return seen
+  // A client sends nothing that was refused here, so no Tick would ever end a key's cool-off or the day of a quota.
+  const now = attempt(command, verifyPreview, look, nowMs)
+  return now.result.kind === 'accepted' ? now : seen
 }
 
 /** Other proposals wait for their time, but these are refused. On an idle cluster, a Tick goes before the real one. */

@@ -7,7 +7,7 @@
  */
 import { attemptBytesMax, paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
-import { mayTickMatter, type TimedPending } from '../../../domain/queries/index.js'
+import { idleAfterMs, mayTickMatter, type TimedPending } from '../../../domain/queries/index.js'
 import type { Command, MachineEvent } from '../../../core/state-machine/index.js'
 import type { Leadership, NodeId } from '../../../core/raft/index.js'
 import { payloadType, signBody, type Envelope, type Signer } from '../../../core/signing/index.js'
@@ -33,8 +33,6 @@ const scanBytesMax = attemptBytesMax / 4
  * The Tick interval while a timer (a key's age, a deadline) needs a Tick to start. Short, because people are waiting.
  */
 const startTickMs = 1000
-/** If log time is older than this, the next command is preceded by a Tick. */
-const idleAfterMs = 10_000
 /** The shortest interval between rounds, for a deadline that the last round just missed. */
 const roundGapMs = 200
 /** A round without enough answers is abandoned after this time. */
