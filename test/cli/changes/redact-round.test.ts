@@ -56,6 +56,12 @@ await t.test('each approver answers once, and the redaction waits for the stages
     t.same([asked.length, exit], [1, 0], person)
   }
   t.same(await Promise.all(parts.map(stateOf)), ['ACTIVE', 'ACTIVE', 'APPROVED'])
+  const { blocked } = (await client.getChange(parts[2] ?? '')).value.explanation
+  t.same(
+    blocked.map(({ code }) => code),
+    ['DEP_NOT_READY'],
+    'nobody is told to write the values again',
+  )
   await finishStages()
   t.equal(await stateOf(parts[2] ?? ''), 'ACTIVE')
   t.match((await client.get('/prod/shop/word')).value.content, { kind: 'sealed' })

@@ -72,7 +72,7 @@ function explainOpen(context: ReadContext, change: ChangeRow): Explanation {
   const left = { candidates, ...(cannotRead.length > 0 && { cannotRead }) }
   const next = nextOf(context, change)
   const hasNoVeto = personWithoutVeto(context, change)
-  const blocked = allObstacles(context, change).map((obstacle) =>
+  const blocked = shownObstacles(context, change).map((obstacle) =>
     obstacle.code === 'NOT_APPROVED' && !approvals.reached
       ? { ...obstacle, details: { ...obstacle.details, ...left } }
       : withBlockers(context, change, obstacle),
@@ -85,6 +85,14 @@ function explainOpen(context: ReadContext, change: ChangeRow): Explanation {
     ...(hasNoVeto !== undefined && { hasNoVeto }),
     ...definedFields({ next }),
   }
+}
+
+/** Readers need the old values until the changes that this one waits for have reached them all. That is no fault of it. */
+function shownObstacles(context: ReadContext, change: ChangeRow): readonly Refusal[] {
+  const all = allObstacles(context, change)
+  const { dependsOn = [] } = context.reader.body(change)
+  const waits = dependsOn.some((id) => isRollingOut(context.state.changes.get(id)))
+  return waits ? all.filter(({ code }) => code !== 'SPLITS_CHANGE') : all
 }
 
 /**
