@@ -94,9 +94,14 @@ function differenceLines(
   const shown = all
     .filter((one) => one.environment === environment)
     .slice(0, detail === 'whole' ? undefined : briefMax.differences)
-    .map(({ path, value = 'not set', sourceValue = 'not set' }) =>
-      escapeLine(`${path.slice(folder.length)}: ${value} (${source.environment}: ${sourceValue})`),
-    )
+    .map(({ path, value = 'not set', sourceValue = 'not set' }) => {
+      // Two long or masked values read alike. The notes name the command that compares them.
+      const text =
+        value === sourceValue
+          ? `differs from ${source.environment}`
+          : `${value} (${source.environment}: ${sourceValue})`
+      return escapeLine(`${path.slice(folder.length)}: ${text}`)
+    })
   const more = source.differing - shown.length
   return [shown.map((text) => fact('', text)), more > 0 && fact('', `and ${more} more`)]
 }

@@ -95,3 +95,16 @@ await t.test('a switch is warned of before and after it expires', (t) => {
   t.match(textAt(until), `countersign allow ${name} --renew`)
   t.end()
 })
+
+await t.test('two long values are said to differ, with the command that compares them', (t) => {
+  const found = scene.service()
+  const long = { value: '(long value)', sourceValue: '(long value)' }
+  const service = { ...found, differences: found.differences.map((one) => ({ ...one, ...long })) }
+  const text = flatLines([
+    serviceLines(service, { style, detail: 'brief' }, 0),
+    serviceNotes(service),
+  ]).join('\n')
+  t.match(text, /POOL: differs from staging$/m)
+  t.match(text, 'countersign diff /prod/shop/ /staging/shop/')
+  t.end()
+})
