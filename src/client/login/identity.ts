@@ -8,6 +8,8 @@ import { sha256Hex } from '../../core/signing/index.js'
 import { accountOfEmail, type LoginHolder } from '../../domain/wording/review/index.js'
 
 export interface Identity extends LoginHolder {
+  /** True if the provider says that it has not verified the address, as some do once its holder has edited it. */
+  readonly isDoubted: boolean
   /** All groups that the provider names. */
   readonly groups: readonly string[]
   readonly issuedAtMs: number
@@ -25,6 +27,7 @@ export function identityIn(claims: Claims, login: LoginReaders): Identity {
   return {
     email,
     isVerified,
+    isDoubted: !isVerified && claims['email_verified'] !== undefined,
     account: accountIn(claims, login),
     groups: groupsIn(claims, login, email),
     issuedAtMs: Number(claims['iat']) * 1000,

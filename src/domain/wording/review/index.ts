@@ -153,6 +153,7 @@ export {
   accountOfEmail,
   accountsOfLogin,
   hasEmail,
+  hasLogin,
   loginKeyIn,
   ownersOfEmail,
   ownersOfLogin,

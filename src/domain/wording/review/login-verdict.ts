@@ -66,6 +66,10 @@ export function ownersOfLogin(people: Iterable<Person>, holder: Known): readonly
 export const hasEmail = ({ accounts = [] }: Person): boolean =>
   accounts.some((one) => one.startsWith(accountOfEmail('')))
 
+/** True for somebody who has joined by login. */
+export const hasLogin = ({ accounts = [] }: Person): boolean =>
+  accounts.some((one) => one.startsWith('login:'))
+
 export function confirmedBy(
   issuer: string,
   { email, isVerified, account, issuedAtMs }: LoginHolder & { readonly issuedAtMs: number },

@@ -19,6 +19,8 @@ import { namesLogin } from '../../../domain/queries/index.js'
 import {
   ownersOfLogin,
   confirmedBy,
+  hasEmail,
+  hasLogin,
   type LoginKey,
   type Confirmed,
 } from '../../../domain/wording/review/index.js'
@@ -151,12 +153,24 @@ export class Logins {
     return this.ownersOf(holder).find(({ status }) => status !== 'active')
   }
 
-  #sign({ email, account, groups }: Identity, provider: LoginReaders): string {
+  /** Returns a removed member who is known only by an address, and so could come back under another. */
+  #couldBe(account: string): Person | undefined {
+    const people = [...governedIn(this.#options.present).people()]
+    if (people.some(({ accounts }) => accounts?.includes(account))) return undefined
+    return people.find((one) => one.status === 'removed' && hasEmail(one) && !hasLogin(one))
+  }
+
+  #sign({ email, account, groups, isDoubted }: Identity, provider: LoginReaders): string {
     const { present, nodeId: node, nodeKey, wallMs } = this.#options
     const barred = this.#barredAs({ email, account })
     if (barred !== undefined) {
       const message = `${email} belongs to ${barred.id}, who is ${barred.status}.`
       throw failure('LOGIN_REFUSED', message, 'If that is a mistake, ask a member of the cluster.')
+    }
+    if (isDoubted && this.#couldBe(account) !== undefined) {
+      const message = `The provider has not verified the address ${email}, so it could be that of a removed member.`
+      const next = 'Have the provider verify it. See docs/operating/login.md#providers.'
+      throw failure('LOGIN_REFUSED', message, next)
     }
     const all = present.list('/sys/readers/', { limit: Number.MAX_SAFE_INTEGER }, 'tree')
     const documents = documentsIn('readers', all)

@@ -94,6 +94,11 @@ await t.test('a login reads what names its groups, and no route tells it more', 
   )
 })
 
+await t.test('an address that the provider calls unverified reads by its groups', async (t) => {
+  provider.accounts.set('una@corp.example', { email_verified: false })
+  t.equal(await read(await cookieOf('una@corp.example')), 200)
+})
+
 await t.test('a session ends with its time, its group and its member', async (t) => {
   const nodeKey = await readKeyFile(
     path.join(workingDirectory, '.countersign/nodes/node-1/node.key.pem'),
@@ -220,10 +225,17 @@ await t.test('another address neither outlives a removal nor joins again', async
   t.match(await (await logIn(provider, place, 'frank@corp.example')).text(), 'who is removed')
 })
 
+await t.test('a removed member who has only an address cannot edit it to read', async (t) => {
+  provider.accounts.set('dana@corp.example', { email: 'new@corp.example', email_verified: false })
+  t.teardown(() => provider.accounts.delete('dana@corp.example'))
+  const answer = await logIn(provider, place, 'dana@corp.example')
+  t.match(await answer.text(), 'could be that of a removed member')
+})
+
 await t.test('an address that is not verified reads, and spares no fingerprint', async (t) => {
   // Entra sends up to 200 groups.
   const groups = ['engineering', ...Array.from({ length: 199 }, () => crypto.randomUUID())]
-  provider.accounts.set('ida@corp.example', { email_verified: false, groups })
+  provider.accounts.set('ida@corp.example', { email_verified: undefined, groups })
   t.equal(await read(await cookieOf('ida@corp.example')), 200)
   t.equal(await handIn(await requestOf('ida', 'ida@corp.example')), '{"rivals":[]}')
   const review = await printed('show', await propose('person', 'add', 'ida'), '--as=bob')
