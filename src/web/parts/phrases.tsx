@@ -6,6 +6,7 @@ import { linkTo } from '../routes.js'
 import { Advice } from './advice.js'
 import { ChangeLink } from './change-link.js'
 import { Age, Time } from './time.js'
+import { TitleLink } from './user-text.js'
 
 /** Shows each phrase as a paragraph. */
 export function Phrases({ of }: { readonly of: readonly Phrase[] }) {
@@ -32,16 +33,8 @@ export function AdvicePhrases({ of }: { readonly of: readonly Phrase[] }) {
   ))
 }
 
-/** `change` stands in for the mark of a change. */
-export function Words({
-  of,
-  change,
-}: {
-  readonly of: Phrase
-  readonly change?: ComponentChildren
-}) {
-  const render = (mark: Mark) => (mark.as === 'change' ? change : undefined) ?? renderMark(mark)
-  return <>{renderPhrase(of, render)}</>
+export function Words({ of }: { readonly of: Phrase }) {
+  return <>{renderPhrase(of, renderMark)}</>
 }
 
 function renderMark(mark: Mark): ComponentChildren {
@@ -59,6 +52,8 @@ function renderMark(mark: Mark): ComponentChildren {
     case 'age':
       return <Age ms={mark.ms} />
     case 'change':
+      if (mark.title !== undefined)
+        return <TitleLink of={{ changeId: mark.id, title: mark.title }} />
       return (
         <a href={linkTo(['changes', mark.id])}>
           <code title={mark.id}>{mark.text}</code>

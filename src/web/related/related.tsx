@@ -3,7 +3,6 @@ import type { RelatedChange, RelatedTo } from '../../domain/queries/index.js'
 import { relatedLines, type RelatedLine } from '../../domain/wording/review/index.js'
 import { Notice } from '../parts/layout.js'
 import { Words } from '../parts/phrases.js'
-import { TitleLink } from '../parts/user-text.js'
 import { useRelated } from './use-related.js'
 
 export function Related({ to }: { readonly to: RelatedTo }) {
@@ -30,7 +29,7 @@ export function RelatedParagraphs({ of }: { readonly of: readonly RelatedChange[
 function paragraphOf({ related, words }: RelatedLine) {
   return (
     <p key={related.changeId} class="related">
-      <Words of={words} change={<TitleLink of={related} />} />
+      <Words of={words} />
     </p>
   )
 }

@@ -107,7 +107,7 @@ function warnOfEnded(state: State, ops: readonly Op[]): readonly string[] {
   ]
 }
 
-/** A step follows the approved rules. So whoever takes its conditions away also gives one person more than they had. */
+/** A step follows the approved rules. So a change that takes its conditions away also gives one person more than they had. */
 function warnOfWidened(state: State, written: KnownValues): readonly string[] {
   if (written.size === 0) return []
   return sortedIds(state.governance.standing.keys()).flatMap((name) => {

@@ -1,9 +1,9 @@
 /** Says what has become of a change or a value, the same for the terminal and the page. */
 import { isOpen } from '../../../core/approval/index.js'
-import { shortId } from '../../../base/short-id.js'
 import type { RelatedChange } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
-import { ageMark, changeMark, phrase, type Phrase } from './phrase.js'
+import { ageMark, phrase, type Phrase } from './phrase.js'
+import { titledMark } from './rollout-texts.js'
 
 export interface RelatedLine {
   readonly related: RelatedChange
@@ -32,19 +32,16 @@ export function relatedLines(all: readonly RelatedChange[], nowMs: number): read
   })
 }
 
-const nameOf = ({ changeId, title }: RelatedChange): Phrase =>
-  changeMark(changeId, `${escapeLine(shortId(changeId))} "${escapeLine(title)}"`)
-
 function waitingWords(related: RelatedChange, nowMs: number): Phrase | undefined {
   const { relation, author, openedAt } = related
   const what = proposed.get(relation)
   if (what === undefined) return undefined
-  return phrase`${escapeLine(author)} proposed ${what}${nameOf(related)} ${ageMark(openedAt, nowMs)}. It is not active yet.`
+  return phrase`${escapeLine(author)} proposed ${what}${titledMark(related.changeId, related.title)} ${ageMark(openedAt, nowMs)}. It is not active yet.`
 }
 
 function settledWords(related: RelatedChange): Phrase | undefined {
   const { relation, state, paths, hasMorePaths } = related
-  const name = nameOf(related)
+  const name = titledMark(related.changeId, related.title)
   const named = `${paths.map(escapeLine).join(', ')}${hasMorePaths ? ' and more' : ''}`
   const at = paths.length === 0 ? '' : ` at ${named}`
   switch (relation) {

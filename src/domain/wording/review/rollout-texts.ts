@@ -1,9 +1,10 @@
 import { decodeBody, featureLevelMax, type Stage } from '../../../core/approval/index.js'
+import { shortId } from '../../../base/short-id.js'
 import type { ActionView, ChangeView, RolloutSummary, RolloutView } from '../../queries/index.js'
 import { stageNumberText } from '../documents/index.js'
 import { lackingText } from './approvals.js'
 import { escapeLine } from './escape.js'
-import { ageMark, phrase, timeMark, type Phrase } from './phrase.js'
+import { ageMark, phrase, timeMark, type Mark, type Phrase } from './phrase.js'
 
 export interface RolloutProgress extends RolloutSummary {
   readonly until?: number
@@ -97,4 +98,9 @@ export function wordText(text: string): string {
 
 export function quotedText(text: string): string {
   return `"${escapeLine(text).replaceAll('"', '\\"')}"`
+}
+
+/** One mark, because the page names a change by its title in place of its id. */
+export function titledMark(id: string, title: string): Mark {
+  return { as: 'change', text: `${escapeLine(shortId(id))} ${quotedText(title)}`, id, title }
 }

@@ -1,10 +1,9 @@
 /** Says which service is unwell, what changed there, what the nodes did, and what a person can do. */
-import { shortId } from '../../../../base/short-id.js'
 import { counted, truncate } from '../../../../base/wording.js'
 import type { ServiceList } from '../../../queries/index.js'
 import { escapeJson, escapeLine } from '../escape.js'
 import { ageMark, changeMark, phrase, type Mark, type Phrase } from '../phrase.js'
-import { quotedText, wordText } from '../rollout-texts.js'
+import { quotedText, titledMark, wordText } from '../rollout-texts.js'
 import { healthReasonText, unitStateText } from '../service-texts.js'
 import { responseLines } from './response.js'
 import { findSteps } from './steps.js'
@@ -170,11 +169,6 @@ function laterLine(event: RecentEvent, nowMs: number): Phrase {
 function differenceOf(event: RecentEvent | undefined): Phrase {
   const { difference = '' } = event ?? {}
   return difference === '' ? '' : phrase`: ${{ as: 'code', text: escapeJson(difference) }}`
-}
-
-/** One mark, because the page names a change by its title in place of its id. */
-function titledMark(id: string, title: string): Mark {
-  return { as: 'change', text: `${shortId(id)} ${quotedText(title)}`, id, title }
 }
 
 const quoted = (text: string): Mark => ({ as: 'name', text: quotedText(text) })
