@@ -156,9 +156,10 @@ await t.test(
     await heading(page, 'My first')
 
     await carry('person', 'remove', 'erin')
-    await page.getByText('erin is removed').waitFor()
+    const revoked = page.getByText('Your key has been revoked, so you cannot read it')
+    await revoked.waitFor()
     await page.reload()
-    await button(page, 'Read with your passkey').waitFor()
+    await revoked.waitFor()
     await button(page, 'Log in').click()
     await t.resolves(page.getByText('belongs to erin, who is removed').waitFor())
   },

@@ -98,6 +98,8 @@ for (const [person, address, key] of [
       const removal = await as('alice', 'changeId', 'person', 'remove', person)
       for (const who of ['bob', 'carol']) await as(who, 'changeId', 'approve', removal)
       await page.getByText('Your key has been revoked, so you cannot read it').waitFor()
+      // The bar of the example has a request of its own.
+      await page.locator('.example-next').waitFor({ state: 'detached' })
       t.notMatch(await page.content(), /Raise it|\/prod\/limit/)
       await checkEveryScreen(t, page, 'removed')
       await page.getByRole('link', { name: 'Go to your key' }).click()
