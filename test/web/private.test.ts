@@ -122,5 +122,6 @@ await t.test('a suspended member stops reading in an open tab', async (t) => {
   const suspension = await as('alice', 'changeId', 'person', 'suspend', 'agent')
   for (const who of ['bob', 'carol']) await as(who, 'changeId', 'approve', suspension)
   await page.getByText('agent is suspended, so you cannot read it').waitFor()
+  await page.locator('.example-next').waitFor({ state: 'detached' })
   t.notMatch(await page.content(), /Raise it|\/prod\/limit/)
 })
