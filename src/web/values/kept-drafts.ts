@@ -4,7 +4,7 @@
  */
 
 /** The number is that of the format, since a reload may bring a newer page. */
-const item = 'countersign drafts 1'
+const item = 'countersign-drafts-1'
 
 const inMemory = new Map<string, unknown>()
 
