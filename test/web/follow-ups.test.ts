@@ -258,6 +258,7 @@ await t.test('a pasted value is replaced and redacted in one round of approvals'
   const mistake = await carry('A pasted note', {
     '/prod/a/note': 'pasted',
     '/prod/a/size': 1,
+    '/prod/a/word': 'pasted too',
   })
   await openChange(page, mistake)
   await link(page, 'Redact …').click()
@@ -265,13 +266,20 @@ await t.test('a pasted value is replaced and redacted in one round of approvals'
   await page.getByLabel('Reason').fill('It has a name.')
   await button(page, 'Preview').click()
   await page.getByLabel('Replace /prod/a/note').check()
+  await page.getByLabel('Replace /prod/a/word').check()
   await checkEveryScreen(t, page, 'redact')
   await button(page, 'Go on').click()
   await page.getByText('Step 1 of 3.').waitFor()
   t.notMatch(await page.locator('.propose').innerHTML(), 'pasted')
   await picture(page, 'redact-replace')
-  await page.getByLabel('Text', { exact: true }).check()
+  t.notMatch(
+    await page.locator('.propose').innerText(),
+    /Leave out|Add another path|it stays valid|Ends after/,
+    'no choice keeps a value in use, or brings it back',
+  )
+  await page.getByLabel('Text', { exact: true }).first().check()
   await page.getByLabel('New value').fill('gone')
+  await page.getByLabel('Delete', { exact: true }).last().check()
   for (const next of ['Step 2 of 3.', 'Last step.']) {
     await button(page, 'Preview').click()
     await button(page, 'Sign and propose').click()
@@ -300,6 +308,8 @@ await t.test('a pasted value is replaced and redacted in one round of approvals'
   await t.test('an auditor still reads it, with its receipt', async (t) => {
     await openChange(auditor, mistake)
     t.match(await mainText(auditor), /A pasted note.*"pasted"/s)
+    await relatedLink(auditor, 'Redacted by', redaction).waitFor()
+    t.equal(await link(auditor, 'Redact …').count(), 0)
     await picture(auditor, 'redacted-as-auditor')
     await auditor.goto(new URL('#/value?path=/prod/a/note', page.url()).href)
     const row = auditor.getByRole('listitem').filter({ hasText: 'A pasted note' })

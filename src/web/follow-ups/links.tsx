@@ -71,8 +71,10 @@ export function RareActions({ change }: { readonly change: ChangeView }) {
     return effectiveRules(policies, { kind: 'emergency', paths, effect }).length > 0
   }, [change.contentDigest, isWaiting].join())
   const mayHurry = hasRule.kind === 'ready' && hasRule.value
-  const isRedactable = !isOpen(change) && !paths.some(isSystemPath)
-  const mayRedact = hasKey && isRedactable
+  const related = useRelated({ changeId })
+  // Only auditors still get the page of a redacted change.
+  const isUnredacted = related?.every((one) => one.relation !== 'redaction' || isOpen(one)) === true
+  const mayRedact = hasKey && !isOpen(change) && !paths.some(isSystemPath) && isUnredacted
   if (!mayHurry && !mayRedact) return null
   return (
     <p class="change-rare">

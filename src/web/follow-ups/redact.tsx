@@ -95,7 +95,13 @@ function Steps({
   )
   if (planned !== undefined && part?.kind === 'replacement') {
     return (
-      <ProposalForm key="replacement" fixed={part.request} edits={planned.edits} series={series}>
+      <ProposalForm
+        key="replacement"
+        fixed={part.request}
+        edits={planned.edits}
+        series={series}
+        isForGood
+      >
         <p>
           {step} Replace what you want to hide. The redaction comes last, and all steps are approved
           in one round.

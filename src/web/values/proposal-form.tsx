@@ -61,6 +61,8 @@ interface Props {
   readonly edits: readonly Edit[]
   /** Hides the fields of `edits`. The preview still shows them. */
   readonly isFixed?: boolean
+  /** True if exactly the paths of `edits` must lose their values, and nothing may bring those back. */
+  readonly isForGood?: boolean
   /** True if `fixed` is known to replace a secret, so that the question need not wait for a preview. */
   readonly isKnownRotation?: boolean
   /** Set if the draft goes on although the address or `fixed` changes. */
@@ -86,7 +88,7 @@ export function ProposalForm(props: Props) {
 
 function Form(props: Props & { readonly owners: readonly string[] }) {
   const { fixed, edits, isFixed = false, isKnownRotation = false, table, owners } = props
-  const { revises, copies, rewrites, notes } = props
+  const { revises, copies, rewrites, notes, isForGood = false } = props
   const signer = useSigner()
   const obstacle = useObstacles()('propose')
   const paths = [...fixed.ops, ...edits].map(({ path }) => path)
@@ -134,14 +136,14 @@ function Form(props: Props & { readonly owners: readonly string[] }) {
   const change = (more: Typed): Typed => kept.change({ isOrdinary: false, ...more })
   const isRotation = (some: readonly Edit[]): boolean =>
     isKnownRotation ||
-    some.some(replacesValue) ||
+    (!isForGood && some.some(replacesValue)) ||
     [...fixed.ops, ...some].some(({ path }) => rotatedPaths.includes(path))
   const split = table?.split ?? ((all) => [all])
   const defaultTitleOf = (some: readonly Edit[]): string =>
     isFixed || isRollback ? '' : titleOfDraft(fixed, some)
   const defaultTitle = split(draft.edits).map(defaultTitleOf).join('; ')
   // A rollback, and what undoes one, has no rollback of its own.
-  const isSettled = isRollback || (isFixed && fixed.rollback?.plan === 'none')
+  const isSettled = isRollback || isForGood || (isFixed && fixed.rollback?.plan === 'none')
   const prepareAll = async (asked: Draft, by: Signer): Promise<readonly Prepared[]> => {
     const all: Prepared[] = []
     for (const some of split(asked.edits)) {
@@ -219,7 +221,9 @@ function Form(props: Props & { readonly owners: readonly string[] }) {
           </Notice>
         )}
         {props.children}
-        {table ? table.render(fields) : !isRollback && !isFixed && <Edits {...fields} />}
+        {table
+          ? table.render(fields)
+          : !isRollback && !isFixed && <Edits {...fields} arePathsFixed={isForGood} />}
         {!isEmpty && (
           <div class={table ? 'panel stack' : 'stack'}>
             {isRotation(draft.edits) && (
@@ -233,6 +237,7 @@ function Form(props: Props & { readonly owners: readonly string[] }) {
               }
               canEnd={
                 !isRollback &&
+                !isForGood &&
                 (isRotation(draft.edits) ? draft.lasts !== '' : !isFixed || lasts !== '')
               }
             />
@@ -340,7 +345,12 @@ function titleProblem(title: string, defaultTitle: string): string | null {
   return title.trim() + defaultTitle === '' ? 'Say in one line what this change does.' : null
 }
 
-function Edits({ draft: { edits }, change, isChecked }: Fields) {
+function Edits({
+  draft: { edits },
+  change,
+  isChecked,
+  arePathsFixed,
+}: Fields & { readonly arePathsFixed: boolean }) {
   const folder = edits.at(-1)?.path.replace(/[^/]*$/, '') ?? '/'
   return (
     <>
@@ -351,13 +361,13 @@ function Edits({ draft: { edits }, change, isChecked }: Fields) {
           problems={isChecked ? problemsOf(edit, edits) : {}}
           change={(next) => change({ edits: edits.map((each) => (each === edit ? next : each)) })}
           remove={
-            edits.length === 1
+            arePathsFixed || edits.length === 1
               ? undefined
               : () => change({ edits: edits.filter((each) => each !== edit) })
           }
         />
       ))}
-      {edits.length < limits.opsMax && (
+      {!arePathsFixed && edits.length < limits.opsMax && (
         <p>
           <button
             type="button"
