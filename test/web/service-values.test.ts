@@ -198,6 +198,18 @@ await t.test('no secret is stored, nor anything that looks like one', async (t) 
   t.equal(rollback?.plan, 'none')
 })
 
+await t.test('a new secret has the type that its name has in staging', async (t) => {
+  await stage.carry('Hosts', { '/staging/shop/HOSTS': ['one'] })
+  await go(page, table)
+  await cellOf('HOSTS', 'prod').click()
+  await fieldsOf('/prod/shop/HOSTS').getByLabel('Secret', { exact: true }).check()
+  await page.getByLabel('New secret').fill('["two"]')
+  const [op] = (await bodyOf(await propose(page))).ops
+  t.strictSame(op && 'sealed' in op && (await openSealedJson(op.path, op.sealed, identity)), [
+    'two',
+  ])
+})
+
 await t.test('a restricted value is not stored, and gets a change of its own', async (t) => {
   await go(page, table)
   await edit('POOL', 'prod', '4242')

@@ -35,9 +35,9 @@ export function newSettingEdit(
     const entry = other.settings.get(name)?.entry
     return edit ?? (entry ? editOf(putOf(entry.path, entry.content)) : [])
   })
-  const { form = 'json' } = others[0] ?? {}
+  const { form = 'json', type } = others[0] ?? {}
   const start = { ...newEdit(folder + name), isNew: false, seenRevision: 0 }
-  return { ...start, form: form === 'kept' ? 'secret' : form }
+  return { ...start, type, form: form === 'kept' ? 'secret' : form }
 }
 
 export function SettingCell({ name, environment, environments, fields }: Props) {
