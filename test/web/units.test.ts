@@ -1,5 +1,7 @@
 /** Who runs a change, on the page. The test scripts the node's answer. */
 import t from 'tap'
+import { refusal } from '../../src/base/errors.js'
+import type { ChangeAnswer } from '../../src/server/api/admin/index.js'
 import { NodeReports } from '../../src/server/api/reports/index.js'
 import { checkedCluster } from '../cli/checked-cluster.js'
 import { adoption, straggler } from '../support/adoptions.js'
@@ -42,6 +44,28 @@ await t.test('a change and its value show who runs it, as text, and keep up', as
   await page.getByRole('heading', { name: 'Current value' }).waitFor()
   await status.getByText('applied by 3 of 3').waitFor()
   t.strictSame(complaints, [])
+})
+
+await t.test('a stage on hold says why, also if the replicas give no reason', async (t) => {
+  const changeId = await propose('--set', '/prod/held=2')
+  for (const by of ['bob', 'carol']) await signed('approve', changeId, '--as', by)
+  const node = new FakeNode()
+  node.machine = client.machine
+  node.clusterId = client.machine.status().clusterId
+  const { page } = await pageHarness(t, { node, status: { config: 'loopback' } })
+  const hold = refusal('HELD', '1 of the 2 nodes needed have agreed.', { waitsFor: 'reports' })
+  const plan = [10, 100].map((share) => ({ share, bake: '5m' }))
+  const rollout = { state: 'held', stage: 0, stages: 2, share: 10, asked: [], moves: [], plan }
+  await page.route(`**/changes/${changeId}/adoption`, (route) =>
+    route.fulfill({ json: adoption(3) }),
+  )
+  await page.route(`**/changes/${changeId}`, async (route) => {
+    const { change, ...rest } = (await (await route.fetch()).json()) as ChangeAnswer
+    const explanation = { ...change.explanation, blocked: [hold] }
+    await route.fulfill({ json: { ...rest, change: { ...change, rollout, explanation } } })
+  })
+  await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
+  await t.resolves(page.getByText(hold.message).waitFor())
 })
 
 await t.test(

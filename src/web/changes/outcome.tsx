@@ -131,7 +131,10 @@ function Rollout({
 }) {
   const { state, stage, plan, asked } = rollout
   const isOver = state === 'everywhere' || state === 'ended'
-  const holds = change.explanation.blocked.filter((hold) => !isExplainedByUnits(hold))
+  // This node may be content with the replicas, while too few others are.
+  const holds = change.explanation.blocked.filter(
+    (hold) => state === 'held' || !isExplainedByUnits(hold),
+  )
   const cured = curedText(rollout)
   const selected = selectionText(rollout)
   return (
