@@ -53,7 +53,7 @@ await t.test('a colleague logs in, reads what the link named, and outlasts a nod
   await page.goto(`${address}#/propose?path=/prod/new`)
   await page.getByLabel('New value').fill('1')
   const hasDraft = (): Promise<boolean> =>
-    page.evaluate(`JSON.stringify(sessionStorage).includes('countersign draft')`)
+    page.evaluate(`JSON.stringify(sessionStorage).includes('countersign-drafts')`)
   await stage.until('a stored draft', hasDraft, Boolean)
   await page.goto(`${address}#/key`)
   await button(page, 'Log out').click()

@@ -61,7 +61,10 @@ export function useDraft({ owners, name, edits, paths }: Start): KeptDraft {
   const checks = useSettled(readChecks, String(useHidings()))
   useEffect(() => {
     if (rememberedDraft(address) === undefined) return setWhyNotStored(undefined)
-    if (checks.kind === 'failed') return setWhyNotStored('the node has not said what is restricted')
+    if (checks.kind === 'failed') {
+      storeDraft(address, undefined)
+      return setWhyNotStored('the node has not said what is restricted')
+    }
     if (checks.kind === 'waiting') return
     const { restrictions, addsSecret } = checks.value
     const all = [...paths, ...(typed.edits ?? []).map(({ path }) => path)]

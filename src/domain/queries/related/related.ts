@@ -188,14 +188,15 @@ function* linksOfPath(context: ReadContext, place: Path, access: Access): Genera
       ? []
       : { holder, path }
   })
-  for (const own of groupedBy(held, ({ holder }) => holder.changeId).values()) {
-    const holder = own[0]?.holder
-    if (holder === undefined) continue
+  const holders = new Map(held.map(({ holder }) => [holder.changeId, holder]))
+  for (const holder of holders.values()) {
     if (isUnderReview(holder)) yield { relation: 'unratified', change: holder }
     yield* undoneSources(context, holder)
-    const heldPaths = own.map(({ path }) => path)
-    yield* promotions(context, holder, heldPaths).filter(({ change }) => isOpen(change))
   }
+  const targets = held.flatMap(({ path }) => targetsOf(state, path))
+  for (const change of rowsOf(state, state.changeIndex.openOn(targets)).slice(0, relatedPathsMax))
+    if (sourcesOf(context, change).some((id) => holders.has(id)))
+      yield { relation: 'promotion', change }
 }
 
 /** Returns the paths of the standing approval that an open change writes, and of the one that it replaces or removes. */
