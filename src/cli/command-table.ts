@@ -1,6 +1,6 @@
 /** All commands by name, grouped as in the help. A command's code is loaded only when it is called. */
 import type { CommandModule } from './command-module.js'
-import { proposing } from './dry-run.js'
+import { proposing } from './proposing.js'
 import type { FolderUse } from './find-cluster.js'
 import type { LearnTime } from './node-news.js'
 import type { topicSummaries } from './help-topics.js'

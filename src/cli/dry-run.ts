@@ -4,29 +4,13 @@
  */
 import type { Command } from 'commander'
 import { CountersignError } from '../base/errors.js'
-import type { CommandModule } from './command-module.js'
 import type { Output } from './output.js'
 import { escapeLine } from './terminal-text.js'
 
-const flag = '--dry-run'
-
-/** Gives the option to a row of the command table. Only a command that has it can sign a proposal. */
-export function proposing(load: () => Promise<CommandModule>): () => Promise<CommandModule> {
-  return async () => {
-    const module = await load()
-    return {
-      define(command, open) {
-        module.define(command, open)
-        const option = command.createOption(flag, 'only show and check what would be proposed')
-        const heading = command.options[0]?.helpGroupHeading
-        command.addOption(heading === undefined ? option : option.helpGroup(heading))
-      },
-    }
-  }
-}
+export const dryRunFlag = '--dry-run'
 
 export function takesDryRun(command: Command): boolean {
-  return command.options.some(({ long }) => long === flag)
+  return command.options.some(({ long }) => long === dryRunFlag)
 }
 
 export interface DryRun {

@@ -9,7 +9,7 @@ import {
   type Path,
 } from '../../../core/approval/index.js'
 import { stepsIn } from '../../../core/approval/rules/standing.js'
-import { listOf, membersOf } from '../../../base/unknown-json.js'
+import { isObject, membersOf } from '../../../base/unknown-json.js'
 import { firstFew } from '../../../base/wording.js'
 import { hasFeature } from '../../../core/approval/bodies/features.js'
 import { deletedBy, flagsDeletedBy } from '../../../core/state-machine/standing/deleted-flags.js'
@@ -127,7 +127,8 @@ function warnOfWidened(state: State, written: KnownValues): readonly string[] {
 function hasConditions(base: Json | undefined, variant: string): boolean | undefined {
   const step = base === undefined ? undefined : withShare(base, variant, 100)
   if (step === undefined) return undefined
-  const rules = isList(step) ? step : listOf(membersOf(step)['rules'])
+  const rules = isObject(step) ? (step['rules'] ?? null) : step
+  if (!isList(rules)) return undefined
   const { match } = membersOf(rules[shareRuleOf(rules, variant)])
   return Object.keys(membersOf(match)).length > 0
 }
