@@ -6,6 +6,7 @@ import { group, hour, json, person, policy, rule } from '../support/state-machin
 import { diffVerified } from './browser.js'
 import { stepFlag, useKillSwitch } from './flags-steps.js'
 import { allow, button, checkOnPhone, go, onPhone, shop } from './routine-harness.js'
+import { keyActive } from './signing-harness.js'
 
 const steps = [...[0, 10, 50].map((percent) => onOff(share(percent), customers('acme'))), false]
 const withGlobex = onOff(share(50), customers('acme', 'globex'))
@@ -74,7 +75,9 @@ await t.test('a step is a button that follows the rules of its flag', async (t) 
   await page.getByText(`${flagPath} is 10 % of users`).waitFor()
   await checkOnPhone(t, page, 'flag-shares')
   harness.carry({ by: 'alice', set: { [flagPath]: withGlobex } }, ['bob', 'carol'])
+  // The harness tells the page nothing, so the view has to be left and opened again.
   await go(page, '/key')
+  await keyActive(page)
   await go(page, '/standing')
   await button(page, 'Set to 10 %').click()
   await page.getByText(`${flagPath} is 10 % of users`).waitFor()
