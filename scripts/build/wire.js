@@ -1,6 +1,6 @@
 /**
- * Generates the message classes and their types in src/wire/generated/ from proto/. The build calls this. It does
- * nothing if neither proto/ nor the generator has changed.
+ * Generates src/wire/generated/ from proto/: the classes of protobufjs, and our own types and codecs (messages/). The
+ * build calls this. It does nothing if neither proto/ nor a generator has changed.
  */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -16,6 +16,7 @@ import path from 'node:path'
 
 const folder = path.join('src', 'wire', 'generated')
 const generator = path.join('node_modules', 'protobufjs-cli')
+const ownGenerator = path.join(import.meta.dirname, 'messages')
 
 /** The `--no-*` flags leave out code that we do not use. src/wire/protobuf.ts explains the choice of generator. */
 const flags = [
@@ -42,6 +43,7 @@ export function makeWire(root) {
   const sources = [
     ...names.map((name) => path.join(proto, name)),
     path.join(root, generator, 'package.json'),
+    ...readdirSync(ownGenerator).map((name) => path.join(ownGenerator, name)),
     import.meta.filename,
   ]
   for (const file of sources) hash.update(readFileSync(file)).update('\0')
@@ -50,6 +52,9 @@ export function makeWire(root) {
   const made = path.join(root, folder, 'countersign')
   if (existsSync(`${made}.js`) && readFileSync(`${made}.js`, 'utf8').startsWith(note)) return
   mkdirSync(path.join(root, folder), { recursive: true })
+  // In a process of its own, because this file is loaded before protobufjs is installed.
+  const derive = [path.join(ownGenerator, 'main.js'), path.join(root, folder), ...names]
+  execFileSync(process.execPath, derive, { cwd: proto })
   const next = `${made}.next`
   const program = path.join(root, generator, 'bin', 'pbjs')
   execFileSync(process.execPath, [program, ...flags, '-p', '.', '-o', `${next}.js`, ...names], {
@@ -57,7 +62,7 @@ export function makeWire(root) {
   })
   writeFileSync(`${next}.js`, note + definedOnFirstUse(readFileSync(`${next}.js`, 'utf8')))
   renameSync(`${next}.d.ts`, `${made}.d.ts`)
-  // Renamed last, because the digest in its first line marks both files as current.
+  // Renamed last, because the digest in its first line marks all files as current.
   renameSync(`${next}.js`, `${made}.js`)
 }
 

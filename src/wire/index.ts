@@ -1,18 +1,11 @@
 export { decodeCommand, encodeCommand } from './log-codec.js'
-export {
-  decodeFrame,
-  encodeFrame,
-  type Frame,
-  type SetBackReport,
-  type DiskReport,
-  type VitalsReport,
-} from './frame-codec.js'
-export type { Hello, Run } from './peer-fields.js'
+export { decodeFrame, encodeFrame } from './frame-codec.js'
 export {
   fetchedPartBytesMax,
   frameBytesTarget,
   frameMessagesMax,
   messageBytesMax,
+  troubledTrialsMax,
 } from './limits.js'
 export {
   decodeRestoreAnswer,
@@ -28,8 +21,6 @@ export {
   showRestorePath,
   transferPath,
   type RestoreOutcome,
-  type RestoreNotice,
-  type TransferOutcome,
 } from './peer-methods.js'
 export {
   decodeFetchAnswer,
@@ -37,27 +28,29 @@ export {
   encodeFetchAnswer,
   encodeFetchRequest,
   type FetchAnswer,
-  type FetchedLeaf,
-  type Holding,
-  type FetchQuery,
 } from './fetch-codec.js'
 export { decodeMetrics, type MetricPoint, type MetricsFormat } from './otlp-metrics.js'
+export type * from './message-names.js'
 
 // The client API, used by server/grpc/ and client/.
-export { auditMethods } from './api/audit.js'
 export {
-  callsInBatchMax,
+  auditMethods,
   callsMethods,
-  isStreamed,
-  streamedBytesMax,
-  type StreamedAnswer,
-  type StreamedCall,
-} from './api/calls.js'
-export { clusterMethods } from './api/cluster.js'
-export { incidentsMethods } from './api/incidents.js'
-export { servicesMethods } from './api/services.js'
-export { invitationsMethods } from './api/invitations.js'
-export { signalsMethods } from './api/signals.js'
+  incidentsMethods,
+  invitationsMethods,
+  servicesMethods,
+  trialsMethods,
+} from './generated/codecs.js'
+export {
+  changesMethods,
+  clusterMethods,
+  configMethods,
+  previewDiff,
+  previewWithoutDiff,
+  signalsMethods,
+  type ReportRequest,
+} from './api/methods.js'
+export { callsInBatchMax, isStreamed, streamedBytesMax } from './api/calls.js'
 export {
   decodeRefusal,
   encodeRefusal,
@@ -77,39 +70,8 @@ export {
   writeNotCounted,
   writeTraceparent,
 } from './headers.js'
-export type { Method } from './api/message.js'
-export { isChangeState } from './api/values.js'
-export { configMethods, type WatchResponse } from './api/config.js'
-export type { ReportRequest } from './api/reports.js'
-export {
-  changesMethods,
-  previewDiff,
-  previewWithoutDiff,
-  type Accepted,
-  type ListChangesRequest,
-  type NumberedAnswer,
-  type NumberedMessage,
-  type Review,
-} from './api/changes.js'
-export type {
-  GetCheckpointResponse,
-  ListSignalsResponse,
-  SampleOutcome,
-  SignalStatusView,
-  SignedMessage,
-  SourceStatusView,
-  UnitsComparisonView,
-} from './api/types.js'
-export type { KnownSimulation, SimulateAnswer, SimulateRequest } from './api/simulations.js'
-export { trialsMethods, troubledTrialsMax } from './api/trials.js'
-export type {
-  DueTrial,
-  LeaseAnswer,
-  LeaseRequest,
-  TrialObstacle,
-  TrialProgram,
-  TriedRevision,
-} from './api/trials.js'
+export type { Method } from './api/codec.js'
+export { isChangeState } from './api/conversions.js'
 export {
   backupAgeMsMax,
   backupAudienceOf,

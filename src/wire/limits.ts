@@ -26,3 +26,5 @@ export const frameMessagesMax = 4096
 export const hashPathMax = 64
 /** Node ids in one list of a configuration. Far more than a cluster has. */
 export const configurationIdsMax = 256
+/** Changes that a replica names as troubled in the request for a lease. */
+export const troubledTrialsMax = 32

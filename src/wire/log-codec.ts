@@ -8,6 +8,7 @@
  */
 import { CountersignError } from '../base/errors.js'
 import type { Command } from '../core/state-machine/index.js'
+import { present } from './api/field-checks.js'
 import {
   countersign,
   decodeBytes,
@@ -74,11 +75,13 @@ function decodeFormat1(bytes: Uint8Array, levelMax: number): Command {
     case 'submit':
       return {
         kind: 'submit',
-        envelope: envelopeFromWire(wire.submit.envelope, 'The submitted message'),
+        envelope: envelopeFromWire(
+          present(wire.submit.envelope, 'The submitted message has no envelope'),
+        ),
         detached: (wire.submit.detached ?? []).map(ownBytes),
       }
     case 'tick': {
-      const stamps = (wire.tick.stamps ?? []).map((stamp) => envelopeFromWire(stamp, 'The stamp'))
+      const stamps = (wire.tick.stamps ?? []).map(envelopeFromWire)
       return { kind: 'tick', stamps }
     }
     case 'checkpoint':

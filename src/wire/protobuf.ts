@@ -1,9 +1,9 @@
 /**
  * Wraps protobufjs. Without `Long`, a uint64 decodes to a plain number and a value above 2^53 is silently rounded, so
- * every decoded uint64 goes through {@link safeInteger}. All codecs import the generated code from here, never from
- * generated/, so that the library is configured before that code loads.
+ * every decoded uint64 goes through {@link safeInteger}. All codecs import the classes of protobufjs from here, never
+ * from generated/, so that the library is configured before they load.
  *
- * The build generates that code with protobufjs-cli (scripts/build/wire.js), which needs only npm. Other generators
+ * The build generates them with protobufjs-cli (scripts/build/wire.js), which needs only npm. Other generators
  * need protoc or a newer Node, and reading the .proto files would slow down every start. Generated classes never leave
  * this folder. Nothing is signed or hashed in its protobuf encoding, which is not canonical.
  */
@@ -125,8 +125,7 @@ export function envelopeToWire(envelope: Envelope): WireEnvelope {
 }
 
 /** Copies the bytes: a view would keep the whole received message in memory. */
-export function envelopeFromWire(wire: WireEnvelope | null | undefined, what: string): Envelope {
-  if (wire === null || wire === undefined) throw malformed(`${what} has no envelope`)
+export function envelopeFromWire(wire: WireEnvelope): Envelope {
   return {
     type: wire.payloadType ?? '',
     body: ownBytes(wire.body),

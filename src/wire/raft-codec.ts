@@ -63,7 +63,9 @@ export function messageToWire(message: Message): WireMessage {
   }
 }
 
-export function messageFromWire(wire: WireShape): Message {
+export function messageFromWire(decoded: WireMessage): Message {
+  // The type of a nested message lacks what decoding has ensured: that it has one case of its `oneof`.
+  const wire = decoded as WireShape
   const from = nodeIdFromWire(wire.from, 'from')
   const to = nodeIdFromWire(wire.to, 'to')
   const term = termFromWire(wire.term, 'term')
@@ -294,11 +296,11 @@ function word(value: string | null | undefined, field: string): string {
 }
 
 /** This folder may import only types from raft/, so the brands are applied here by a cast, after the check. */
-export function termFromWire(value: number | null | undefined, field: string): Term {
+function termFromWire(value: number | null | undefined, field: string): Term {
   return safeInteger(value, field) as Term
 }
 
-export function indexFromWire(value: number | null | undefined, field: string): LogIndex {
+function indexFromWire(value: number | null | undefined, field: string): LogIndex {
   return safeInteger(value, field) as LogIndex
 }
 

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { errorCodes } from '../../src/base/error-table.js'
 import { CountersignError, refusal } from '../../src/base/errors.js'
-import type { Codec } from '../../src/wire/api/message.js'
+import type { Codec } from '../../src/wire/api/codec.js'
 import {
   changesMethods,
   auditMethods,

@@ -3,14 +3,11 @@ import { errorTable, isErrorCode } from '../../base/error-table.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { countersign, decodeBytes, encodeBytes, google, malformed } from '../protobuf.js'
-import { custom } from './message.js'
 
 const v1 = countersign.v1
 type V1Refusal = countersign.v1.Refusal.$Properties
 
-export const refused = custom(refusalToWire, refusalFromWire)
-
-function refusalToWire(refused: Refusal): V1Refusal {
+export function refusalToWire(refused: Refusal): V1Refusal {
   return {
     code: refused.code,
     message: refused.message,
@@ -20,10 +17,10 @@ function refusalToWire(refused: Refusal): V1Refusal {
 }
 
 /** An unknown code from a newer node becomes INTERNAL, with that code in the details. */
-function refusalFromWire(wire: V1Refusal | null | undefined): Refusal {
-  const code = wire?.code ?? ''
-  const sentence = wire?.message ?? ''
-  const details = detailsFromJson(wire?.detailsJson ?? '')
+export function refusalFromWire(wire: V1Refusal): Refusal {
+  const code = wire.code ?? ''
+  const sentence = wire.message ?? ''
+  const details = detailsFromJson(wire.detailsJson ?? '')
   if (!isErrorCode(code)) return refusal('INTERNAL', sentence, { ...details, code })
   return details === undefined ? refusal(code, sentence) : refusal(code, sentence, details)
 }

@@ -1,72 +1,34 @@
-/**
- * API types that are not views of the state machine. The package exports them, so they are written out here,
- * independent of generated code. The compiler checks the message declarations against them.
- */
-import type { Envelope } from '../../core/signing/index.js'
+/** The types of fields that the generated messages take from other folders (scripts/build/messages/shapes.js). */
+import type { Stage } from '../../core/approval/index.js'
+import type { Activation } from '../../core/state-machine/index.js'
+import type {
+  ChangeView,
+  EntryView,
+  HealingView,
+  PreviewView,
+  StatusView,
+} from '../../domain/queries/index.js'
 
-/** A signed message with the detached parts that it names by digest. */
-export interface SignedMessage {
-  readonly envelope: Envelope
-  readonly detached: readonly Uint8Array[]
-}
+export type { ErrorCode } from '../../base/error-table.js'
+export type { Refusal } from '../../base/errors.js'
+export type { StandingApproval as StandingDocument } from '../../core/approval/index.js'
+export type {
+  Entry as RaftEntry,
+  LogIndex,
+  Message as RaftMessage,
+  Term,
+} from '../../core/raft/index.js'
+export type { Envelope, Json } from '../../core/signing/index.js'
+export type { SnapshotDescription } from '../raft-codec.js'
 
-export interface GetCheckpointResponse {
-  /** A signed note. */
-  readonly checkpoint: Uint8Array
-  readonly consistency: readonly Uint8Array[]
-  readonly revision: number
-}
-
-export interface ListSignalsResponse {
-  readonly nodeId: string
-  readonly nowMs: number
-  readonly signals: readonly SignalStatusView[]
-}
-
-export interface SignalStatusView {
-  readonly name: string
-  readonly unit: string
-  readonly direction: 'up' | 'down' | 'either'
-  readonly critical: boolean
-  readonly intervalMs: number
-  readonly state: 'fresh' | 'partial' | 'waiting' | 'missing'
-  readonly sources: readonly SourceStatusView[]
-  /** One for each source and staged change that this signal watches. */
-  readonly comparisons: readonly UnitsComparisonView[]
-  /** Why the signal is bad, whether or not a change is blamed, and since when. Empty and 0 while it is not. */
-  readonly alert: string
-  readonly alertSince: number
-}
-
-/** A comparison of units (instances of a service) with and without a staged change. */
-export interface UnitsComparisonView {
-  readonly changeId: string
-  readonly source: string
-  /** Counted from 0. */
-  readonly stage: number
-  readonly verdict: 'worse' | 'silent' | 'no difference' | 'no data'
-  /** Units that reported in the latest interval. */
-  readonly units: { readonly with: number; readonly without: number }
-  /** Intervals compared since the stage began. */
-  readonly rounds: number
-  readonly shift: number
-  readonly usual: number
-  readonly p: number
-}
-
-export interface SourceStatusView {
-  readonly id: string
-  readonly kind: 'prometheus' | 'push' | 'otlp'
-  readonly state: 'fresh' | 'waiting' | 'missing'
-  readonly problem: string | null
-  /** Units that reported in the latest interval; 0 if the source has no values per unit. */
-  readonly units: number
-  /** Oldest first. */
-  readonly samples: readonly { readonly at: number; readonly value: number }[]
-}
-
-/**
- * What happened to a posted sample. `old`: not newer than the last one. `soon`: less than half an interval after it.
- * `untimely`: too far from the node's clock.
- */
-export type SampleOutcome = 'taken' | 'old' | 'soon' | 'untimely'
+/** Wider than the words of the field: other activations have no change, and are never sent. */
+export type ActivationMode = Activation['mode']
+export type AutopilotDocument = NonNullable<HealingView['autopilot']>['document']
+export type ChangeCounts = StatusView['changesByState']
+export type Counts<State extends string> = Readonly<Partial<Record<State, number>>>
+export type HoldingAnswer = 'held' | 'never' | 'unknown'
+export type LiveContent = EntryView['content']
+export type PreviewEvents = PreviewView['events']
+export type PreviewResult = PreviewView['result']
+export type RolloutPlan = readonly Stage[]
+export type Rules = ChangeView['rules']

@@ -10,7 +10,7 @@ import {
 } from '../../../src/core/approval/index.js'
 import type { JsonObject } from '../../../src/core/signing/index.js'
 import { detailsOf, UnitRegistry } from '../../../src/domain/rollouts/index.js'
-import { reportMethods } from '../../../src/wire/api/reports.js'
+import { configMethods } from '../../../src/wire/index.js'
 
 const plain = { unit: 'shop-1', reads: ['/prod/shop/'], revision: 1 }
 const changeId = 'ab'.repeat(16)
@@ -58,7 +58,7 @@ function relayed(report: UnitReport): UnitReport {
 }
 
 await t.test('every detail reaches a node by gRPC and through a relay', async (t) => {
-  const { request } = reportMethods.report
+  const { request } = configMethods.report
   const sent = { everyMs: 2000, units: [{ ...plain, ...every }] }
   t.strictSame(request.decode(request.encode(sent)), sent)
   t.equal(decodePlainReport(sent).kind, 'ok')

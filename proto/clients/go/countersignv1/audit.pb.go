@@ -31,13 +31,13 @@ type GetReceiptRequest struct {
 	// Answer from this node's applied state without asking the leader.
 	Local bool `protobuf:"varint,3,opt,name=local,proto3" json:"local,omitempty"`
 	// Include the lineage (docs/reference/receipts.md#lineage). Clusters created at feature level 11 or later always do.
-	Lineage bool `protobuf:"varint,4,opt,name=lineage,proto3" json:"lineage,omitempty"`
+	Lineage bool `protobuf:"varint,4,opt,name=lineage,proto3" json:"lineage,omitempty"` // @omitEmpty
 	// Further changes whose receipts the node may add to its answer.
-	MoreChangeIds []string `protobuf:"bytes,5,rep,name=more_change_ids,json=moreChangeIds,proto3" json:"more_change_ids,omitempty"`
+	MoreChangeIds []string `protobuf:"bytes,5,rep,name=more_change_ids,json=moreChangeIds,proto3" json:"more_change_ids,omitempty"` // @omitEmpty
 	// Asks for those in `receipt_set`.
-	AsSet bool `protobuf:"varint,6,opt,name=as_set,json=asSet,proto3" json:"as_set,omitempty"`
+	AsSet bool `protobuf:"varint,6,opt,name=as_set,json=asSet,proto3" json:"as_set,omitempty"` // @omitEmpty
 	// Lets the node compress `receipt_set`.
-	Deflate bool `protobuf:"varint,7,opt,name=deflate,proto3" json:"deflate,omitempty"`
+	Deflate bool `protobuf:"varint,7,opt,name=deflate,proto3" json:"deflate,omitempty"` // @omitEmpty
 }
 
 func (x *GetReceiptRequest) Reset() {
@@ -129,11 +129,11 @@ type GetReceiptResponse struct {
 	// The receipt file: JSON, as described in docs/operating/audit.md. Always verify it.
 	Receipt []byte `protobuf:"bytes,1,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	// The receipts of the first few of `more_change_ids`, or of none. Ask again for the others.
-	MoreReceipts [][]byte `protobuf:"bytes,2,rep,name=more_receipts,json=moreReceipts,proto3" json:"more_receipts,omitempty"`
+	MoreReceipts [][]byte `protobuf:"bytes,2,rep,name=more_receipts,json=moreReceipts,proto3" json:"more_receipts,omitempty"` // @omitEmpty
 	// With `as_set`: those receipts, with their common parts once (docs/reference/audit-formats.md#receipt-set).
-	ReceiptSet []byte `protobuf:"bytes,3,opt,name=receipt_set,json=receiptSet,proto3" json:"receipt_set,omitempty"`
+	ReceiptSet []byte `protobuf:"bytes,3,opt,name=receipt_set,json=receiptSet,proto3" json:"receipt_set,omitempty"` // @omitEmpty
 	// True if `receipt_set` is compressed with raw DEFLATE (RFC 1951).
-	IsDeflated bool `protobuf:"varint,4,opt,name=is_deflated,json=isDeflated,proto3" json:"is_deflated,omitempty"`
+	IsDeflated bool `protobuf:"varint,4,opt,name=is_deflated,json=isDeflated,proto3" json:"is_deflated,omitempty"` // @omitEmpty
 }
 
 func (x *GetReceiptResponse) Reset() {
@@ -206,7 +206,7 @@ type GetCheckpointRequest struct {
 	// Size of the other tree; 0 for the checkpoint in the answer.
 	Size uint64 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
 	// What an edge has seen of its own readers.
-	Readers []*ReaderFinding `protobuf:"bytes,4,rep,name=readers,proto3" json:"readers,omitempty"`
+	Readers []*ReaderFinding `protobuf:"bytes,4,rep,name=readers,proto3" json:"readers,omitempty"` // @omitEmpty
 }
 
 func (x *GetCheckpointRequest) Reset() {
@@ -273,25 +273,25 @@ type ReaderFinding struct {
 	// Any reader may report stuck in this way.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// Empty for a reader without a key.
-	Person string `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"`
+	Person string `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"` // @omitEmpty
 	// What it calls itself: its service, or one of its units.
-	Name string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
-	Host string `protobuf:"bytes,4,opt,name=host,proto3" json:"host,omitempty"`
+	Name string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"` // @omitEmpty
+	Host string `protobuf:"bytes,4,opt,name=host,proto3" json:"host,omitempty"` // @omitEmpty
 	// The edge or relay on whose word this rests.
-	Through string `protobuf:"bytes,5,opt,name=through,proto3" json:"through,omitempty"`
-	IsEdge  bool   `protobuf:"varint,6,opt,name=is_edge,json=isEdge,proto3" json:"is_edge,omitempty"`
+	Through string `protobuf:"bytes,5,opt,name=through,proto3" json:"through,omitempty"`              // @omitEmpty
+	IsEdge  bool   `protobuf:"varint,6,opt,name=is_edge,json=isEdge,proto3" json:"is_edge,omitempty"` // @omitEmpty
 	// True if it makes the cluster degraded.
-	IsFault bool `protobuf:"varint,7,opt,name=is_fault,json=isFault,proto3" json:"is_fault,omitempty"`
+	IsFault bool `protobuf:"varint,7,opt,name=is_fault,json=isFault,proto3" json:"is_fault,omitempty"` // @omitEmpty
 	// The number of units, if their reports show it.
-	Units uint32 `protobuf:"varint,8,opt,name=units,proto3" json:"units,omitempty"`
+	Units uint32 `protobuf:"varint,8,opt,name=units,proto3" json:"units,omitempty"` // @omitEmpty
 	// The revision of the change that it refuses or skips. Otherwise the one at which it stays.
-	Revision uint64 `protobuf:"varint,9,opt,name=revision,proto3" json:"revision,omitempty"`
+	Revision uint64 `protobuf:"varint,9,opt,name=revision,proto3" json:"revision,omitempty"` // @omitEmpty
 	// Set for the kind disk-full.
 	Disk *DiskUsage `protobuf:"bytes,11,opt,name=disk,proto3" json:"disk,omitempty"`
 	// What a reader reads that a private cluster would not serve. Edges and nodes tell each other, and a status leaves it out.
-	Prefix string `protobuf:"bytes,12,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	Prefix string `protobuf:"bytes,12,opt,name=prefix,proto3" json:"prefix,omitempty"` // @omitEmpty
 	// Set for the kind old-ca: the SHA-256 of the CA that the edge needs, in hex. It is a finding only if that is not the newest.
-	Ca string `protobuf:"bytes,13,opt,name=ca,proto3" json:"ca,omitempty"`
+	Ca string `protobuf:"bytes,13,opt,name=ca,proto3" json:"ca,omitempty"` // @omitEmpty
 }
 
 func (x *ReaderFinding) Reset() {

@@ -255,7 +255,7 @@ type Entry struct {
 	unknownFields protoimpl.UnknownFields
 
 	Path           string        `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
-	Content        *EntryContent `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
+	Content        *EntryContent `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"` // @required
 	CreateRevision uint64        `protobuf:"varint,3,opt,name=create_revision,json=createRevision,proto3" json:"create_revision,omitempty"`
 	// Log index of the activation that last wrote the path; 0 means that it does not exist.
 	ModRevision uint64 `protobuf:"varint,4,opt,name=mod_revision,json=modRevision,proto3" json:"mod_revision,omitempty"`
@@ -357,7 +357,7 @@ type Reader struct {
 
 	Unit string `protobuf:"bytes,1,opt,name=unit,proto3" json:"unit,omitempty"`
 	// Sorted by name, without duplicates.
-	Labels []*Label `protobuf:"bytes,2,rep,name=labels,proto3" json:"labels,omitempty"`
+	Labels []*Label `protobuf:"bytes,2,rep,name=labels,proto3" json:"labels,omitempty"` // @omitEmpty
 }
 
 func (x *Reader) Reset() {
@@ -550,14 +550,15 @@ type KeyStanding struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// pending: it has not acknowledged the log. waiting: its cool-off is not over. active, revoked.
+	// pending: it has not acknowledged the log. waiting: its cool-off is not over.
+	// @words pending, waiting, active, revoked
 	State string `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
 	// 0 for a key of genesis, and until the first Tick after the registration.
-	RegisteredAt uint64 `protobuf:"varint,2,opt,name=registered_at,json=registeredAt,proto3" json:"registered_at,omitempty"`
+	RegisteredAt uint64 `protobuf:"varint,2,opt,name=registered_at,json=registeredAt,proto3" json:"registered_at,omitempty"` // @omitEmpty
 	// 0 while it is pending.
-	AcknowledgedAt uint64 `protobuf:"varint,3,opt,name=acknowledged_at,json=acknowledgedAt,proto3" json:"acknowledged_at,omitempty"`
+	AcknowledgedAt uint64 `protobuf:"varint,3,opt,name=acknowledged_at,json=acknowledgedAt,proto3" json:"acknowledged_at,omitempty"` // @omitEmpty
 	// The key's approvals count in changes opened from this time on. 0 in the same cases as registered_at.
-	CountsFrom uint64 `protobuf:"varint,4,opt,name=counts_from,json=countsFrom,proto3" json:"counts_from,omitempty"`
+	CountsFrom uint64 `protobuf:"varint,4,opt,name=counts_from,json=countsFrom,proto3" json:"counts_from,omitempty"` // @omitEmpty
 }
 
 func (x *KeyStanding) Reset() {
@@ -630,7 +631,7 @@ type GetEntryRequest struct {
 	Local  bool    `protobuf:"varint,2,opt,name=local,proto3" json:"local,omitempty"`
 	Reader *Reader `protobuf:"bytes,3,opt,name=reader,proto3" json:"reader,omitempty"`
 	// Return the latest write, even if its rollout is not complete. Set it to propose or review changes.
-	Tree bool `protobuf:"varint,4,opt,name=tree,proto3" json:"tree,omitempty"`
+	Tree bool `protobuf:"varint,4,opt,name=tree,proto3" json:"tree,omitempty"` // @omitEmpty
 }
 
 func (x *GetEntryRequest) Reset() {
@@ -698,7 +699,7 @@ type GetEntryResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	Entry *Entry `protobuf:"bytes,1,opt,name=entry,proto3" json:"entry,omitempty"`
+	Entry *Entry `protobuf:"bytes,1,opt,name=entry,proto3" json:"entry,omitempty"` // @required
 	// Applied index of the answer.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 }
@@ -764,16 +765,16 @@ type ListEntriesRequest struct {
 	After string `protobuf:"bytes,4,opt,name=after,proto3" json:"after,omitempty"`
 	// Both as in GetEntryRequest.
 	Reader *Reader `protobuf:"bytes,5,opt,name=reader,proto3" json:"reader,omitempty"`
-	Tree   bool    `protobuf:"varint,6,opt,name=tree,proto3" json:"tree,omitempty"`
+	Tree   bool    `protobuf:"varint,6,opt,name=tree,proto3" json:"tree,omitempty"` // @omitEmpty
 	// Lets the node go on past `limit`, for as long as that is quick.
-	LongPage bool `protobuf:"varint,7,opt,name=long_page,json=longPage,proto3" json:"long_page,omitempty"`
+	LongPage bool `protobuf:"varint,7,opt,name=long_page,json=longPage,proto3" json:"long_page,omitempty"` // @omitEmpty
 	// certified, witnessed: asks for `receipt_set`, with receipts of that level.
-	Receipts string `protobuf:"bytes,8,opt,name=receipts,proto3" json:"receipts,omitempty"`
+	Receipts string `protobuf:"bytes,8,opt,name=receipts,proto3" json:"receipts,omitempty"` // @omitEmpty
 	// Both as in GetReceiptRequest.
-	Lineage bool `protobuf:"varint,9,opt,name=lineage,proto3" json:"lineage,omitempty"`
-	Deflate bool `protobuf:"varint,10,opt,name=deflate,proto3" json:"deflate,omitempty"`
+	Lineage bool `protobuf:"varint,9,opt,name=lineage,proto3" json:"lineage,omitempty"`  // @omitEmpty
+	Deflate bool `protobuf:"varint,10,opt,name=deflate,proto3" json:"deflate,omitempty"` // @omitEmpty
 	// As in WatchRequest.
-	Within []string `protobuf:"bytes,11,rep,name=within,proto3" json:"within,omitempty"`
+	Within []string `protobuf:"bytes,11,rep,name=within,proto3" json:"within,omitempty"` // @omitEmpty
 }
 
 func (x *ListEntriesRequest) Reset() {
@@ -896,9 +897,9 @@ type ListEntriesResponse struct {
 	Next string `protobuf:"bytes,3,opt,name=next,proto3" json:"next,omitempty"`
 	// The receipts of some or all of the entries' changes (docs/reference/audit-formats.md#receipt-set), if this page is the whole
 	// list. Ask GetReceipt for the others.
-	ReceiptSet []byte `protobuf:"bytes,4,opt,name=receipt_set,json=receiptSet,proto3" json:"receipt_set,omitempty"`
+	ReceiptSet []byte `protobuf:"bytes,4,opt,name=receipt_set,json=receiptSet,proto3" json:"receipt_set,omitempty"` // @omitEmpty
 	// As in GetReceiptResponse.
-	IsDeflated bool `protobuf:"varint,5,opt,name=is_deflated,json=isDeflated,proto3" json:"is_deflated,omitempty"`
+	IsDeflated bool `protobuf:"varint,5,opt,name=is_deflated,json=isDeflated,proto3" json:"is_deflated,omitempty"` // @omitEmpty
 }
 
 func (x *ListEntriesResponse) Reset() {
@@ -981,29 +982,29 @@ type WatchRequest struct {
 	AfterRevision *uint64 `protobuf:"varint,2,opt,name=after_revision,json=afterRevision,proto3,oneof" json:"after_revision,omitempty"`
 	// certified, witnessed: each batch includes its receipt of that level. A batch, and all later ones, wait until that
 	// receipt exists. Empty: no receipts.
-	Receipts string `protobuf:"bytes,3,opt,name=receipts,proto3" json:"receipts,omitempty"`
+	Receipts string `protobuf:"bytes,3,opt,name=receipts,proto3" json:"receipts,omitempty"` // @omitEmpty
 	// The name of the watching service, which risk reports list for the changes that reach it. May be empty.
-	Consumer string `protobuf:"bytes,4,opt,name=consumer,proto3" json:"consumer,omitempty"`
+	Consumer string `protobuf:"bytes,4,opt,name=consumer,proto3" json:"consumer,omitempty"` // @omitEmpty
 	// If absent, `consumer` is used as the unit.
 	Reader *Reader `protobuf:"bytes,5,opt,name=reader,proto3" json:"reader,omitempty"`
 	// As in GetReceiptRequest, for the receipts of the batches.
-	Lineage bool `protobuf:"varint,6,opt,name=lineage,proto3" json:"lineage,omitempty"`
+	Lineage bool `protobuf:"varint,6,opt,name=lineage,proto3" json:"lineage,omitempty"` // @omitEmpty
 	// For a cache that serves other readers. A staged change is delivered at its activation, and again at each later
 	// stage or selection of units, whomever that reaches. `reader` is ignored. The receipt says who is reached.
-	EveryStage bool `protobuf:"varint,7,opt,name=every_stage,json=everyStage,proto3" json:"every_stage,omitempty"`
+	EveryStage bool `protobuf:"varint,7,opt,name=every_stage,json=everyStage,proto3" json:"every_stage,omitempty"` // @omitEmpty
 	// How a reader that sends no reports takes its values, such as "environment". The review of a change then warns of
 	// values that it could not take (docs/reference/trials.md#the-review-of-services). May be empty.
-	ReadMode string `protobuf:"bytes,8,opt,name=read_mode,json=readMode,proto3" json:"read_mode,omitempty"`
+	ReadMode string `protobuf:"bytes,8,opt,name=read_mode,json=readMode,proto3" json:"read_mode,omitempty"` // @omitEmpty
 	// With `receipts`: a change whose receipt this reader may not see comes as a batch with `restricted`, and the watch
 	// goes on. Otherwise, and for a change under /sys/, the watch ends there with UNPROVEN.
-	SkipRestricted bool `protobuf:"varint,9,opt,name=skip_restricted,json=skipRestricted,proto3" json:"skip_restricted,omitempty"`
+	SkipRestricted bool `protobuf:"varint,9,opt,name=skip_restricted,json=skipRestricted,proto3" json:"skip_restricted,omitempty"` // @omitEmpty
 	// Deliver only the revision that follows `after_revision`. A reader asks this while it lacks a change that it skipped.
-	Recheck bool `protobuf:"varint,10,opt,name=recheck,proto3" json:"recheck,omitempty"`
+	Recheck bool `protobuf:"varint,10,opt,name=recheck,proto3" json:"recheck,omitempty"` // @omitEmpty
 	// Narrows `prefix` to these prefixes under it, so that a change to several of them is one batch. At most 32, and each
 	// ends in "/".
-	Within []string `protobuf:"bytes,11,rep,name=within,proto3" json:"within,omitempty"`
+	Within []string `protobuf:"bytes,11,rep,name=within,proto3" json:"within,omitempty"` // @omitEmpty
 	// With `receipts`: the server may send `deflated_receipt` in place of `receipt`.
-	Deflate bool `protobuf:"varint,12,opt,name=deflate,proto3" json:"deflate,omitempty"`
+	Deflate bool `protobuf:"varint,12,opt,name=deflate,proto3" json:"deflate,omitempty"` // @omitEmpty
 	// Says the same as `read_mode` in full, and replaces it.
 	Mode *ReadMode `protobuf:"bytes,13,opt,name=mode,proto3" json:"mode,omitempty"`
 }
@@ -1283,13 +1284,13 @@ type WatchProgress struct {
 	Revision uint64 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
 	// An error code, if the watcher may be missing changes: this is an edge that cannot follow the cluster, or a change
 	// has waited for its receipt for some seconds (NOT_CERTIFIED, UNWITNESSED). Otherwise empty.
-	Stale string `protobuf:"bytes,2,opt,name=stale,proto3" json:"stale,omitempty"`
+	Stale string `protobuf:"bytes,2,opt,name=stale,proto3" json:"stale,omitempty"` // @omitEmpty
 	// Changes with the members that Invitations.GetFiles names, so that a watcher need not keep asking for them. It is the
 	// first 16 hex digits of the SHA-256 of the sorted lines "ID CLIENT\n". Empty if the server does not say.
-	MembersDigest string `protobuf:"bytes,3,opt,name=members_digest,json=membersDigest,proto3" json:"members_digest,omitempty"`
+	MembersDigest string `protobuf:"bytes,3,opt,name=members_digest,json=membersDigest,proto3" json:"members_digest,omitempty"` // @omitEmpty
 	// True once all that the watcher had missed has been sent. Until then it may hold values that were rolled back since, and
 	// `stale` is set.
-	CaughtUp bool `protobuf:"varint,4,opt,name=caught_up,json=caughtUp,proto3" json:"caught_up,omitempty"`
+	CaughtUp bool `protobuf:"varint,4,opt,name=caught_up,json=caughtUp,proto3" json:"caught_up,omitempty"` // @omitEmpty
 }
 
 func (x *WatchProgress) Reset() {
@@ -1368,12 +1369,12 @@ type WatchBatch struct {
 	// this revision only once a batch without `more` has arrived.
 	More bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
 	// The receipt, as from Audit.GetReceipt, if requested. With it a message can have up to 6 MiB.
-	Receipt []byte `protobuf:"bytes,6,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	Receipt []byte `protobuf:"bytes,6,opt,name=receipt,proto3" json:"receipt,omitempty"` // @omitEmpty
+	// With `deflate`: the receipt, compressed with raw DEFLATE (RFC 1951). A server does this when it has many watches.
+	DeflatedReceipt []byte `protobuf:"bytes,8,opt,name=deflated_receipt,json=deflatedReceipt,proto3" json:"deflated_receipt,omitempty"` // @omitEmpty
 	// With `skip_restricted`, in place of `written` and `receipt`: the paths of the change that this reader may read.
 	// Nothing proves such a batch, so do not resume after its revision.
-	Restricted []*SkippedWrite `protobuf:"bytes,7,rep,name=restricted,proto3" json:"restricted,omitempty"`
-	// With `deflate`: the receipt, compressed with raw DEFLATE (RFC 1951). A server does this when it has many watches.
-	DeflatedReceipt []byte `protobuf:"bytes,8,opt,name=deflated_receipt,json=deflatedReceipt,proto3" json:"deflated_receipt,omitempty"`
+	Restricted []*SkippedWrite `protobuf:"bytes,7,rep,name=restricted,proto3" json:"restricted,omitempty"` // @omitEmpty
 }
 
 func (x *WatchBatch) Reset() {
@@ -1450,16 +1451,16 @@ func (x *WatchBatch) GetReceipt() []byte {
 	return nil
 }
 
-func (x *WatchBatch) GetRestricted() []*SkippedWrite {
+func (x *WatchBatch) GetDeflatedReceipt() []byte {
 	if x != nil {
-		return x.Restricted
+		return x.DeflatedReceipt
 	}
 	return nil
 }
 
-func (x *WatchBatch) GetDeflatedReceipt() []byte {
+func (x *WatchBatch) GetRestricted() []*SkippedWrite {
 	if x != nil {
-		return x.DeflatedReceipt
+		return x.Restricted
 	}
 	return nil
 }
@@ -1544,7 +1545,7 @@ type WrittenPath struct {
 	ModRevision         uint64        `protobuf:"varint,2,opt,name=mod_revision,json=modRevision,proto3" json:"mod_revision,omitempty"`
 	PreviousModRevision uint64        `protobuf:"varint,3,opt,name=previous_mod_revision,json=previousModRevision,proto3" json:"previous_mod_revision,omitempty"`
 	CreateRevision      uint64        `protobuf:"varint,4,opt,name=create_revision,json=createRevision,proto3" json:"create_revision,omitempty"`
-	Content             *EntryContent `protobuf:"bytes,5,opt,name=content,proto3" json:"content,omitempty"`
+	Content             *EntryContent `protobuf:"bytes,5,opt,name=content,proto3" json:"content,omitempty"` // @required
 }
 
 func (x *WrittenPath) Reset() {
@@ -1755,13 +1756,13 @@ type HistoryItem struct {
 	Title               string        `protobuf:"bytes,6,opt,name=title,proto3" json:"title,omitempty"`
 	Author              string        `protobuf:"bytes,7,opt,name=author,proto3" json:"author,omitempty"`
 	Approvers           []string      `protobuf:"bytes,8,rep,name=approvers,proto3" json:"approvers,omitempty"`
-	Content             *EntryContent `protobuf:"bytes,9,opt,name=content,proto3" json:"content,omitempty"`
+	Content             *EntryContent `protobuf:"bytes,9,opt,name=content,proto3" json:"content,omitempty"` // @required
 	// Set while this write has not reached all readers.
 	Rollout *EntryRollout `protobuf:"bytes,10,opt,name=rollout,proto3" json:"rollout,omitempty"`
 	// The name of the standing approval under which it was written.
-	Standing string `protobuf:"bytes,11,opt,name=standing,proto3" json:"standing,omitempty"`
+	Standing string `protobuf:"bytes,11,opt,name=standing,proto3" json:"standing,omitempty"` // @omitEmpty
 	// The end of a temporary change wrote it. `approvers` are then those who ended it early.
-	IsEnd bool `protobuf:"varint,12,opt,name=is_end,json=isEnd,proto3" json:"is_end,omitempty"`
+	IsEnd bool `protobuf:"varint,12,opt,name=is_end,json=isEnd,proto3" json:"is_end,omitempty"` // @omitEmpty
 }
 
 func (x *HistoryItem) Reset() {
@@ -1991,45 +1992,46 @@ type UnitReport struct {
 
 	// The name and labels with which it reads, as in Reader.
 	Unit   string   `protobuf:"bytes,1,opt,name=unit,proto3" json:"unit,omitempty"`
-	Labels []*Label `protobuf:"bytes,2,rep,name=labels,proto3" json:"labels,omitempty"`
+	Labels []*Label `protobuf:"bytes,2,rep,name=labels,proto3" json:"labels,omitempty"` // @omitEmpty
 	// The prefixes and paths that it reads, as in WatchRequest.
 	Reads []string `protobuf:"bytes,3,rep,name=reads,proto3" json:"reads,omitempty"`
 	// It runs with everything that was delivered to it up to this revision.
 	Revision uint64 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
 	// Random, and new at each start of the unit, so that a crash between two reports shows. May be empty.
-	Run     string       `protobuf:"bytes,5,opt,name=run,proto3" json:"run,omitempty"`
+	Run     string       `protobuf:"bytes,5,opt,name=run,proto3" json:"run,omitempty"` // @omitEmpty
 	Problem *UnitProblem `protobuf:"bytes,6,opt,name=problem,proto3" json:"problem,omitempty"`
 	// `left` when it shuts down in good order. Otherwise empty.
-	Presence string `protobuf:"bytes,7,opt,name=presence,proto3" json:"presence,omitempty"`
+	// @words left, unreporting
+	Presence string `protobuf:"bytes,7,opt,name=presence,proto3" json:"presence,omitempty"` // @omitEmpty
 	// The rest is optional (docs/reference/unit-reports.md#send-reports-from-your-own-program).
 	// The image or version that it runs.
-	Artifact string    `protobuf:"bytes,8,opt,name=artifact,proto3" json:"artifact,omitempty"`
+	Artifact string    `protobuf:"bytes,8,opt,name=artifact,proto3" json:"artifact,omitempty"` // @omitEmpty
 	ReadMode *ReadMode `protobuf:"bytes,9,opt,name=read_mode,json=readMode,proto3" json:"read_mode,omitempty"`
 	// It runs nothing, because it waits for its first values.
-	IsWaiting bool `protobuf:"varint,10,opt,name=is_waiting,json=isWaiting,proto3" json:"is_waiting,omitempty"`
+	IsWaiting bool `protobuf:"varint,10,opt,name=is_waiting,json=isWaiting,proto3" json:"is_waiting,omitempty"` // @omitEmpty
 	// The deliveries that it lacks because its check refuses them.
-	HeldBack []uint64 `protobuf:"varint,11,rep,packed,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
+	HeldBack []uint64 `protobuf:"varint,11,rep,packed,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"` // @omitEmpty
 	// The deliveries that it has tried and given up, or cannot verify.
-	Skipped []uint64 `protobuf:"varint,12,rep,packed,name=skipped,proto3" json:"skipped,omitempty"`
+	Skipped []uint64 `protobuf:"varint,12,rep,packed,name=skipped,proto3" json:"skipped,omitempty"` // @omitEmpty
 	// The deliveries after `revision` that it has too.
-	Ahead []uint64 `protobuf:"varint,13,rep,packed,name=ahead,proto3" json:"ahead,omitempty"`
+	Ahead []uint64 `protobuf:"varint,13,rep,packed,name=ahead,proto3" json:"ahead,omitempty"` // @omitEmpty
 	// The activations that it took as a new replica, before their stages reached it.
-	Early      []uint64         `protobuf:"varint,14,rep,packed,name=early,proto3" json:"early,omitempty"`
+	Early      []uint64         `protobuf:"varint,14,rep,packed,name=early,proto3" json:"early,omitempty"` // @omitEmpty
 	Turn       *ReportedTurn    `protobuf:"bytes,15,opt,name=turn,proto3" json:"turn,omitempty"`
 	Comparison *ReportedAttempt `protobuf:"bytes,16,opt,name=comparison,proto3" json:"comparison,omitempty"`
 	// It has accepted newer values, which its program gets at its next start.
-	IsRestartDue bool `protobuf:"varint,17,opt,name=is_restart_due,json=isRestartDue,proto3" json:"is_restart_due,omitempty"`
+	IsRestartDue bool `protobuf:"varint,17,opt,name=is_restart_due,json=isRestartDue,proto3" json:"is_restart_due,omitempty"` // @omitEmpty
 	// Its program only gets a signal at a change, which cannot alter its environment.
-	IsOnlySignalled bool `protobuf:"varint,18,opt,name=is_only_signalled,json=isOnlySignalled,proto3" json:"is_only_signalled,omitempty"`
+	IsOnlySignalled bool `protobuf:"varint,18,opt,name=is_only_signalled,json=isOnlySignalled,proto3" json:"is_only_signalled,omitempty"` // @omitEmpty
 	// It has written its files, and does not know whether its program has loaded them.
-	IsOnlyWritten bool `protobuf:"varint,19,opt,name=is_only_written,json=isOnlyWritten,proto3" json:"is_only_written,omitempty"`
-	// When it noticed that its files were edited or deleted.
-	DriftedAt uint64 `protobuf:"varint,20,opt,name=drifted_at,json=driftedAt,proto3" json:"drifted_at,omitempty"`
-	// How the health check has failed, while its program is still within its time to start.
-	Unready  string         `protobuf:"bytes,21,opt,name=unready,proto3" json:"unready,omitempty"`
-	Requests *RequestCounts `protobuf:"bytes,22,opt,name=requests,proto3" json:"requests,omitempty"`
+	IsOnlyWritten bool `protobuf:"varint,19,opt,name=is_only_written,json=isOnlyWritten,proto3" json:"is_only_written,omitempty"` // @omitEmpty
 	// It has no health check. The review of a change says so.
-	HasNoHealthCheck bool `protobuf:"varint,23,opt,name=has_no_health_check,json=hasNoHealthCheck,proto3" json:"has_no_health_check,omitempty"`
+	HasNoHealthCheck bool `protobuf:"varint,23,opt,name=has_no_health_check,json=hasNoHealthCheck,proto3" json:"has_no_health_check,omitempty"` // @omitEmpty
+	// When it noticed that its files were edited or deleted.
+	DriftedAt uint64 `protobuf:"varint,20,opt,name=drifted_at,json=driftedAt,proto3" json:"drifted_at,omitempty"` // @omitEmpty
+	// How the health check has failed, while its program is still within its time to start.
+	Unready  string         `protobuf:"bytes,21,opt,name=unready,proto3" json:"unready,omitempty"` // @omitEmpty
+	Requests *RequestCounts `protobuf:"bytes,22,opt,name=requests,proto3" json:"requests,omitempty"`
 }
 
 func (x *UnitReport) Reset() {
@@ -2197,6 +2199,13 @@ func (x *UnitReport) GetIsOnlyWritten() bool {
 	return false
 }
 
+func (x *UnitReport) GetHasNoHealthCheck() bool {
+	if x != nil {
+		return x.HasNoHealthCheck
+	}
+	return false
+}
+
 func (x *UnitReport) GetDriftedAt() uint64 {
 	if x != nil {
 		return x.DriftedAt
@@ -2218,13 +2227,6 @@ func (x *UnitReport) GetRequests() *RequestCounts {
 	return nil
 }
 
-func (x *UnitReport) GetHasNoHealthCheck() bool {
-	if x != nil {
-		return x.HasNoHealthCheck
-	}
-	return false
-}
-
 // The requests that a replica's program has answered in this run, without health checks (docs/reference/requests.md).
 type RequestCounts struct {
 	state         protoimpl.MessageState
@@ -2235,7 +2237,7 @@ type RequestCounts struct {
 	// Those that failed by the program's fault, as with a status of 500 or more.
 	Errors uint64 `protobuf:"varint,2,opt,name=errors,proto3" json:"errors,omitempty"`
 	// How many took up to 16 ms, 16 to 32 ms, and so on, each bound twice the last. The tenth has those above 4096 ms.
-	Durations []uint64 `protobuf:"varint,3,rep,packed,name=durations,proto3" json:"durations,omitempty"`
+	Durations []uint64 `protobuf:"varint,3,rep,packed,name=durations,proto3" json:"durations,omitempty"` // @omitEmpty
 }
 
 func (x *RequestCounts) Reset() {
@@ -2297,13 +2299,13 @@ type ReportedTurn struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// waiting or taking.
+	// @words waiting, taking
 	State    string `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	// Behind stopped turns, the deliveries that it could take alone, or the one that it takes.
-	Alone []uint64 `protobuf:"varint,3,rep,packed,name=alone,proto3" json:"alone,omitempty"`
+	Alone []uint64 `protobuf:"varint,3,rep,packed,name=alone,proto3" json:"alone,omitempty"` // @omitEmpty
 	// A node has told it that the turns are stopped.
-	IsStopped bool `protobuf:"varint,4,opt,name=is_stopped,json=isStopped,proto3" json:"is_stopped,omitempty"`
+	IsStopped bool `protobuf:"varint,4,opt,name=is_stopped,json=isStopped,proto3" json:"is_stopped,omitempty"` // @omitEmpty
 }
 
 func (x *ReportedTurn) Reset() {
@@ -2372,11 +2374,12 @@ type ReportedAttempt struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// offer, ended, ready, returning, earlier or approved. Only the last two have the other fields.
+	// Only `earlier` and `approved` have the other fields.
+	// @words offer, ended, ready, earlier, approved, returning
 	Kind     string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	ChangeId string `protobuf:"bytes,2,opt,name=change_id,json=changeId,proto3" json:"change_id,omitempty"`
-	// starting, healthy, failing or declined.
-	Health string `protobuf:"bytes,3,opt,name=health,proto3" json:"health,omitempty"`
+	ChangeId string `protobuf:"bytes,2,opt,name=change_id,json=changeId,proto3" json:"change_id,omitempty"` // @omitEmpty
+	// @words starting, healthy, failing, declined
+	Health string `protobuf:"bytes,3,opt,name=health,proto3" json:"health,omitempty"` // @omitEmpty
 }
 
 func (x *ReportedAttempt) Reset() {
@@ -2438,16 +2441,16 @@ type ReadMode struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// environment, files or library.
+	// @words environment, files, library
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The name that the replica gives its service.
-	Service     string `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"`
+	Service     string `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"` // @omitEmpty
 	HasIdentity bool   `protobuf:"varint,3,opt,name=has_identity,json=hasIdentity,proto3" json:"has_identity,omitempty"`
 	// The names of `exec --allow`.
-	Allowed []string     `protobuf:"bytes,4,rep,name=allowed,proto3" json:"allowed,omitempty"`
-	Inputs  []*FileInput `protobuf:"bytes,5,rep,name=inputs,proto3" json:"inputs,omitempty"`
+	Allowed []string     `protobuf:"bytes,4,rep,name=allowed,proto3" json:"allowed,omitempty"` // @omitEmpty
+	Inputs  []*FileInput `protobuf:"bytes,5,rep,name=inputs,proto3" json:"inputs,omitempty"`   // @omitEmpty
 	// The paths and prefixes that reach its program through the local port.
-	Live []string `protobuf:"bytes,6,rep,name=live,proto3" json:"live,omitempty"`
+	Live []string `protobuf:"bytes,6,rep,name=live,proto3" json:"live,omitempty"` // @omitEmpty
 }
 
 func (x *ReadMode) Reset() {
@@ -2532,11 +2535,11 @@ type FileInput struct {
 
 	From string `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
 	// Further prefixes whose values go into the same file.
-	Shared []string `protobuf:"bytes,2,rep,name=shared,proto3" json:"shared,omitempty"`
+	Shared []string `protobuf:"bytes,2,rep,name=shared,proto3" json:"shared,omitempty"` // @omitEmpty
 	// A format, or what a tag of a template takes.
 	As         string `protobuf:"bytes,3,opt,name=as,proto3" json:"as,omitempty"`
-	IsOptional bool   `protobuf:"varint,4,opt,name=is_optional,json=isOptional,proto3" json:"is_optional,omitempty"`
-	OmitsFlags bool   `protobuf:"varint,5,opt,name=omits_flags,json=omitsFlags,proto3" json:"omits_flags,omitempty"`
+	IsOptional bool   `protobuf:"varint,4,opt,name=is_optional,json=isOptional,proto3" json:"is_optional,omitempty"` // @omitEmpty
+	OmitsFlags bool   `protobuf:"varint,5,opt,name=omits_flags,json=omitsFlags,proto3" json:"omits_flags,omitempty"` // @omitEmpty
 }
 
 func (x *FileInput) Reset() {
@@ -2613,12 +2616,13 @@ type UnitProblem struct {
 
 	// refused: it keeps its last good values. failing: it has applied the values and is unhealthy. reverted: it lost the
 	// cluster after applying them, and went back by itself.
+	// @words refused, failing, reverted, silent, died
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// For refused and reverted, the first revision that it does not have. Otherwise its revision when this began.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	Why      string `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"`
+	Why      string `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"` // @omitEmpty
 	// How long it has lasted, if it began before this report. May be 0.
-	ForMs uint64 `protobuf:"varint,4,opt,name=for_ms,json=forMs,proto3" json:"for_ms,omitempty"`
+	ForMs uint64 `protobuf:"varint,4,opt,name=for_ms,json=forMs,proto3" json:"for_ms,omitempty"` // @omitEmpty
 }
 
 func (x *UnitProblem) Reset() {
@@ -2701,7 +2705,7 @@ type TurnRequest struct {
 	// The edge that signs the unit's reports fills this in. A unit leaves it empty.
 	Relay string `protobuf:"bytes,8,opt,name=relay,proto3" json:"relay,omitempty"`
 	// The replica fails, and asks whether to make an attempt of a comparison. Both revisions are then 0.
-	IsFailing bool `protobuf:"varint,9,opt,name=is_failing,json=isFailing,proto3" json:"is_failing,omitempty"`
+	IsFailing bool `protobuf:"varint,9,opt,name=is_failing,json=isFailing,proto3" json:"is_failing,omitempty"` // @omitEmpty
 }
 
 func (x *TurnRequest) Reset() {
@@ -2806,19 +2810,20 @@ type TurnResponse struct {
 
 	// go: it is its turn. free: it needs no turn. wait: others come first. stopped: the values have harmed another unit.
 	// unknown: its reports do not arrive here.
+	// @words go, free, wait, stopped, unknown
 	State      string `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
 	AskAgainMs uint64 `protobuf:"varint,2,opt,name=ask_again_ms,json=askAgainMs,proto3" json:"ask_again_ms,omitempty"`
 	// With `stopped`: it is the unit's turn to take this delivery alone, as its report has offered. Otherwise 0.
-	Passes uint64 `protobuf:"varint,3,opt,name=passes,proto3" json:"passes,omitempty"`
+	Passes uint64 `protobuf:"varint,3,opt,name=passes,proto3" json:"passes,omitempty"` // @omitEmpty
 	// The ids of the changes that units with the same key and reads leave out, and that none of them runs: those that their
 	// programs have rejected, and those that a check holds back.
-	Rejected []string `protobuf:"bytes,4,rep,name=rejected,proto3" json:"rejected,omitempty"`
-	HeldBack []string `protobuf:"bytes,5,rep,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
+	Rejected []string `protobuf:"bytes,4,rep,name=rejected,proto3" json:"rejected,omitempty"`                 // @omitEmpty
+	HeldBack []string `protobuf:"bytes,5,rep,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"` // @omitEmpty
 	// For a failing replica, `go` orders an attempt in the comparison of this change. `wait` and `unknown` mean that it should
 	// stay as it is, `stopped` that no attempt is wanted, and `free` that this node makes no comparisons.
-	Compared string `protobuf:"bytes,6,opt,name=compared,proto3" json:"compared,omitempty"`
+	Compared string `protobuf:"bytes,6,opt,name=compared,proto3" json:"compared,omitempty"` // @omitEmpty
 	// The attempt is with the values from before that change, and not a restart with the approved ones.
-	TriesEarlier bool `protobuf:"varint,7,opt,name=tries_earlier,json=triesEarlier,proto3" json:"tries_earlier,omitempty"`
+	TriesEarlier bool `protobuf:"varint,7,opt,name=tries_earlier,json=triesEarlier,proto3" json:"tries_earlier,omitempty"` // @omitEmpty
 }
 
 func (x *TurnResponse) Reset() {
@@ -3030,6 +3035,7 @@ type Adoption struct {
 
 	ChangeId string `protobuf:"bytes,1,opt,name=change_id,json=changeId,proto3" json:"change_id,omitempty"`
 	// `change`, or after a rollback `rollback`: the counts are then about the restored values.
+	// @words change, rollback
 	Of string `protobuf:"bytes,2,opt,name=of,proto3" json:"of,omitempty"`
 	// The reporting units that read one of its paths.
 	Units uint32 `protobuf:"varint,3,opt,name=units,proto3" json:"units,omitempty"`
@@ -3043,19 +3049,19 @@ type Adoption struct {
 	// Every stage has begun, and every reporting unit has the values. False if no unit reports.
 	Complete bool `protobuf:"varint,9,opt,name=complete,proto3" json:"complete,omitempty"`
 	// What the current stage lacks, as a sentence. Empty if it does not wait for reports.
-	WaitsFor string `protobuf:"bytes,10,opt,name=waits_for,json=waitsFor,proto3" json:"waits_for,omitempty"`
+	WaitsFor string `protobuf:"bytes,10,opt,name=waits_for,json=waitsFor,proto3" json:"waits_for,omitempty"` // @omitEmpty
 	// What people can do about a stage that waits, or about units that have not recovered from the rollback. Sentences.
-	NextSteps []string `protobuf:"bytes,11,rep,name=next_steps,json=nextSteps,proto3" json:"next_steps,omitempty"`
+	NextSteps []string `protobuf:"bytes,11,rep,name=next_steps,json=nextSteps,proto3" json:"next_steps,omitempty"` // @omitEmpty
 	// A later change has written over values that the rollback restored. Units that run that one count as applied.
-	IsOverwritten bool `protobuf:"varint,12,opt,name=is_overwritten,json=isOverwritten,proto3" json:"is_overwritten,omitempty"`
+	IsOverwritten bool `protobuf:"varint,12,opt,name=is_overwritten,json=isOverwritten,proto3" json:"is_overwritten,omitempty"` // @omitEmpty
 	// How many of `applied` have only written files, which their programs may not have loaded.
-	Written uint32 `protobuf:"varint,13,opt,name=written,proto3" json:"written,omitempty"`
+	Written uint32 `protobuf:"varint,13,opt,name=written,proto3" json:"written,omitempty"` // @omitEmpty
+	// How many units have it although no stage has reached them, because they were new.
+	Early uint32 `protobuf:"varint,15,opt,name=early,proto3" json:"early,omitempty"` // @omitEmpty
+	// For the services that count their requests, the worst first.
+	Requests []*ServiceRequests `protobuf:"bytes,16,rep,name=requests,proto3" json:"requests,omitempty"` // @omitEmpty
 	// Set while replicas that read the change fail. `next_steps` has it in words.
 	Verdict *ChangeVerdict `protobuf:"bytes,14,opt,name=verdict,proto3" json:"verdict,omitempty"`
-	// How many units have it although no stage has reached them, because they were new.
-	Early uint32 `protobuf:"varint,15,opt,name=early,proto3" json:"early,omitempty"`
-	// For the services that count their requests, the worst first.
-	Requests []*ServiceRequests `protobuf:"bytes,16,rep,name=requests,proto3" json:"requests,omitempty"`
 }
 
 func (x *Adoption) Reset() {
@@ -3181,13 +3187,6 @@ func (x *Adoption) GetWritten() uint32 {
 	return 0
 }
 
-func (x *Adoption) GetVerdict() *ChangeVerdict {
-	if x != nil {
-		return x.Verdict
-	}
-	return nil
-}
-
 func (x *Adoption) GetEarly() uint32 {
 	if x != nil {
 		return x.Early
@@ -3202,6 +3201,13 @@ func (x *Adoption) GetRequests() []*ServiceRequests {
 	return nil
 }
 
+func (x *Adoption) GetVerdict() *ChangeVerdict {
+	if x != nil {
+		return x.Verdict
+	}
+	return nil
+}
+
 // What the requests of one service show about a change (docs/reference/requests.md).
 type ServiceRequests struct {
 	state         protoimpl.MessageState
@@ -3209,19 +3215,20 @@ type ServiceRequests struct {
 	unknownFields protoimpl.UnknownFields
 
 	Service string `protobuf:"bytes,1,opt,name=service,proto3" json:"service,omitempty"`
-	// warming-up, too-few, no-harm, doubtful, raised or harmed. Only the last three have `harm` and `since`.
+	// Only the last three have `harm` and `since`.
+	// @words warming-up, too-few, no-harm, doubtful, raised, harmed
 	Finding string `protobuf:"bytes,2,opt,name=finding,proto3" json:"finding,omitempty"`
-	// errors or slowness.
-	Harm  string `protobuf:"bytes,3,opt,name=harm,proto3" json:"harm,omitempty"`
-	Since uint64 `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`
+	// @words errors, slowness
+	Harm  string `protobuf:"bytes,3,opt,name=harm,proto3" json:"harm,omitempty"`    // @omitEmpty
+	Since uint64 `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"` // @omitEmpty
 	// The replicas that counted in the last interval.
 	ReplicasWith    uint32 `protobuf:"varint,5,opt,name=replicas_with,json=replicasWith,proto3" json:"replicas_with,omitempty"`
 	ReplicasWithout uint32 `protobuf:"varint,6,opt,name=replicas_without,json=replicasWithout,proto3" json:"replicas_without,omitempty"`
 	// The replicas with the change and those without it: since `since`, or else over all of `intervals`.
-	WithChange    *RequestSummary `protobuf:"bytes,7,opt,name=with_change,json=withChange,proto3" json:"with_change,omitempty"`
-	WithoutChange *RequestSummary `protobuf:"bytes,8,opt,name=without_change,json=withoutChange,proto3" json:"without_change,omitempty"`
+	WithChange    *RequestSummary `protobuf:"bytes,7,opt,name=with_change,json=withChange,proto3" json:"with_change,omitempty"`          // @required
+	WithoutChange *RequestSummary `protobuf:"bytes,8,opt,name=without_change,json=withoutChange,proto3" json:"without_change,omitempty"` // @required
 	// The replicas with the change in the minutes before they took it.
-	Before *RequestSummary `protobuf:"bytes,9,opt,name=before,proto3" json:"before,omitempty"`
+	Before *RequestSummary `protobuf:"bytes,9,opt,name=before,proto3" json:"before,omitempty"` // @required
 	// The latest ones, the oldest first.
 	Intervals []*RequestInterval `protobuf:"bytes,10,rep,name=intervals,proto3" json:"intervals,omitempty"`
 }
@@ -3336,7 +3343,7 @@ type RequestSummary struct {
 	Total  uint64 `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"`
 	Errors uint64 `protobuf:"varint,2,opt,name=errors,proto3" json:"errors,omitempty"`
 	// A typical request took up to this long. 0 if the program does not time its requests.
-	TypicalMs uint32 `protobuf:"varint,3,opt,name=typical_ms,json=typicalMs,proto3" json:"typical_ms,omitempty"`
+	TypicalMs uint32 `protobuf:"varint,3,opt,name=typical_ms,json=typicalMs,proto3" json:"typical_ms,omitempty"` // @omitEmpty
 }
 
 func (x *RequestSummary) Reset() {
@@ -3399,8 +3406,8 @@ type RequestInterval struct {
 
 	// When it ended, on the node's clock.
 	At            uint64          `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`
-	WithChange    *RequestSummary `protobuf:"bytes,2,opt,name=with_change,json=withChange,proto3" json:"with_change,omitempty"`
-	WithoutChange *RequestSummary `protobuf:"bytes,3,opt,name=without_change,json=withoutChange,proto3" json:"without_change,omitempty"`
+	WithChange    *RequestSummary `protobuf:"bytes,2,opt,name=with_change,json=withChange,proto3" json:"with_change,omitempty"`          // @required
+	WithoutChange *RequestSummary `protobuf:"bytes,3,opt,name=without_change,json=withoutChange,proto3" json:"without_change,omitempty"` // @required
 }
 
 func (x *RequestInterval) Reset() {
@@ -3537,7 +3544,7 @@ type StragglerCount struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	State string `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
+	State string `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"` // @like Straggler.state
 	Units uint32 `protobuf:"varint,2,opt,name=units,proto3" json:"units,omitempty"`
 }
 
@@ -3596,14 +3603,15 @@ type Straggler struct {
 	Unit string `protobuf:"bytes,1,opt,name=unit,proto3" json:"unit,omitempty"`
 	// Who reports for it.
 	Person string `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"`
-	// refused, failing, reverted, silent, died, pending, unknown or unreporting (docs/reference/unit-reports.md#when-a-stage-passes-and-when-it-fails).
+	// See docs/reference/unit-reports.md#when-a-stage-passes-and-when-it-fails.
+	// @words refused, failing, reverted, silent, died, pending, unknown, unreporting
 	State    string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
 	Revision uint64 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`
 	// On the node's clock, in ms since the Unix epoch.
 	Since uint64 `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`
-	Why   string `protobuf:"bytes,6,opt,name=why,proto3" json:"why,omitempty"`
+	Why   string `protobuf:"bytes,6,opt,name=why,proto3" json:"why,omitempty"` // @omitEmpty
 	// It has died, and no new run has been heard.
-	IsGone bool `protobuf:"varint,7,opt,name=is_gone,json=isGone,proto3" json:"is_gone,omitempty"`
+	IsGone bool `protobuf:"varint,7,opt,name=is_gone,json=isGone,proto3" json:"is_gone,omitempty"` // @omitEmpty
 }
 
 func (x *Straggler) Reset() {
@@ -3873,13 +3881,13 @@ var file_countersign_v1_config_proto_rawDesc = []byte{
 	0x65, 0x6e, 0x12, 0x12, 0x0a, 0x04, 0x6d, 0x6f, 0x72, 0x65, 0x18, 0x05, 0x20, 0x01, 0x28, 0x08,
 	0x52, 0x04, 0x6d, 0x6f, 0x72, 0x65, 0x12, 0x18, 0x0a, 0x07, 0x72, 0x65, 0x63, 0x65, 0x69, 0x70,
 	0x74, 0x18, 0x06, 0x20, 0x01, 0x28, 0x0c, 0x52, 0x07, 0x72, 0x65, 0x63, 0x65, 0x69, 0x70, 0x74,
-	0x12, 0x3c, 0x0a, 0x0a, 0x72, 0x65, 0x73, 0x74, 0x72, 0x69, 0x63, 0x74, 0x65, 0x64, 0x18, 0x07,
-	0x20, 0x03, 0x28, 0x0b, 0x32, 0x1c, 0x2e, 0x63, 0x6f, 0x75, 0x6e, 0x74, 0x65, 0x72, 0x73, 0x69,
-	0x67, 0x6e, 0x2e, 0x76, 0x31, 0x2e, 0x53, 0x6b, 0x69, 0x70, 0x70, 0x65, 0x64, 0x57, 0x72, 0x69,
-	0x74, 0x65, 0x52, 0x0a, 0x72, 0x65, 0x73, 0x74, 0x72, 0x69, 0x63, 0x74, 0x65, 0x64, 0x12, 0x29,
-	0x0a, 0x10, 0x64, 0x65, 0x66, 0x6c, 0x61, 0x74, 0x65, 0x64, 0x5f, 0x72, 0x65, 0x63, 0x65, 0x69,
-	0x70, 0x74, 0x18, 0x08, 0x20, 0x01, 0x28, 0x0c, 0x52, 0x0f, 0x64, 0x65, 0x66, 0x6c, 0x61, 0x74,
-	0x65, 0x64, 0x52, 0x65, 0x63, 0x65, 0x69, 0x70, 0x74, 0x22, 0x87, 0x01, 0x0a, 0x0c, 0x53, 0x6b,
+	0x12, 0x29, 0x0a, 0x10, 0x64, 0x65, 0x66, 0x6c, 0x61, 0x74, 0x65, 0x64, 0x5f, 0x72, 0x65, 0x63,
+	0x65, 0x69, 0x70, 0x74, 0x18, 0x08, 0x20, 0x01, 0x28, 0x0c, 0x52, 0x0f, 0x64, 0x65, 0x66, 0x6c,
+	0x61, 0x74, 0x65, 0x64, 0x52, 0x65, 0x63, 0x65, 0x69, 0x70, 0x74, 0x12, 0x3c, 0x0a, 0x0a, 0x72,
+	0x65, 0x73, 0x74, 0x72, 0x69, 0x63, 0x74, 0x65, 0x64, 0x18, 0x07, 0x20, 0x03, 0x28, 0x0b, 0x32,
+	0x1c, 0x2e, 0x63, 0x6f, 0x75, 0x6e, 0x74, 0x65, 0x72, 0x73, 0x69, 0x67, 0x6e, 0x2e, 0x76, 0x31,
+	0x2e, 0x53, 0x6b, 0x69, 0x70, 0x70, 0x65, 0x64, 0x57, 0x72, 0x69, 0x74, 0x65, 0x52, 0x0a, 0x72,
+	0x65, 0x73, 0x74, 0x72, 0x69, 0x63, 0x74, 0x65, 0x64, 0x22, 0x87, 0x01, 0x0a, 0x0c, 0x53, 0x6b,
 	0x69, 0x70, 0x70, 0x65, 0x64, 0x57, 0x72, 0x69, 0x74, 0x65, 0x12, 0x12, 0x0a, 0x04, 0x70, 0x61,
 	0x74, 0x68, 0x18, 0x01, 0x20, 0x01, 0x28, 0x09, 0x52, 0x04, 0x70, 0x61, 0x74, 0x68, 0x12, 0x21,
 	0x0a, 0x0c, 0x6d, 0x6f, 0x64, 0x5f, 0x72, 0x65, 0x76, 0x69, 0x73, 0x69, 0x6f, 0x6e, 0x18, 0x02,
@@ -3993,17 +4001,17 @@ var file_countersign_v1_config_proto_rawDesc = []byte{
 	0x6e, 0x6c, 0x79, 0x53, 0x69, 0x67, 0x6e, 0x61, 0x6c, 0x6c, 0x65, 0x64, 0x12, 0x26, 0x0a, 0x0f,
 	0x69, 0x73, 0x5f, 0x6f, 0x6e, 0x6c, 0x79, 0x5f, 0x77, 0x72, 0x69, 0x74, 0x74, 0x65, 0x6e, 0x18,
 	0x13, 0x20, 0x01, 0x28, 0x08, 0x52, 0x0d, 0x69, 0x73, 0x4f, 0x6e, 0x6c, 0x79, 0x57, 0x72, 0x69,
-	0x74, 0x74, 0x65, 0x6e, 0x12, 0x1d, 0x0a, 0x0a, 0x64, 0x72, 0x69, 0x66, 0x74, 0x65, 0x64, 0x5f,
-	0x61, 0x74, 0x18, 0x14, 0x20, 0x01, 0x28, 0x04, 0x52, 0x09, 0x64, 0x72, 0x69, 0x66, 0x74, 0x65,
-	0x64, 0x41, 0x74, 0x12, 0x18, 0x0a, 0x07, 0x75, 0x6e, 0x72, 0x65, 0x61, 0x64, 0x79, 0x18, 0x15,
-	0x20, 0x01, 0x28, 0x09, 0x52, 0x07, 0x75, 0x6e, 0x72, 0x65, 0x61, 0x64, 0x79, 0x12, 0x39, 0x0a,
-	0x08, 0x72, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x73, 0x18, 0x16, 0x20, 0x01, 0x28, 0x0b, 0x32,
-	0x1d, 0x2e, 0x63, 0x6f, 0x75, 0x6e, 0x74, 0x65, 0x72, 0x73, 0x69, 0x67, 0x6e, 0x2e, 0x76, 0x31,
-	0x2e, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x43, 0x6f, 0x75, 0x6e, 0x74, 0x73, 0x52, 0x08,
-	0x72, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x73, 0x12, 0x2d, 0x0a, 0x13, 0x68, 0x61, 0x73, 0x5f,
-	0x6e, 0x6f, 0x5f, 0x68, 0x65, 0x61, 0x6c, 0x74, 0x68, 0x5f, 0x63, 0x68, 0x65, 0x63, 0x6b, 0x18,
-	0x17, 0x20, 0x01, 0x28, 0x08, 0x52, 0x10, 0x68, 0x61, 0x73, 0x4e, 0x6f, 0x48, 0x65, 0x61, 0x6c,
-	0x74, 0x68, 0x43, 0x68, 0x65, 0x63, 0x6b, 0x22, 0x5b, 0x0a, 0x0d, 0x52, 0x65, 0x71, 0x75, 0x65,
+	0x74, 0x74, 0x65, 0x6e, 0x12, 0x2d, 0x0a, 0x13, 0x68, 0x61, 0x73, 0x5f, 0x6e, 0x6f, 0x5f, 0x68,
+	0x65, 0x61, 0x6c, 0x74, 0x68, 0x5f, 0x63, 0x68, 0x65, 0x63, 0x6b, 0x18, 0x17, 0x20, 0x01, 0x28,
+	0x08, 0x52, 0x10, 0x68, 0x61, 0x73, 0x4e, 0x6f, 0x48, 0x65, 0x61, 0x6c, 0x74, 0x68, 0x43, 0x68,
+	0x65, 0x63, 0x6b, 0x12, 0x1d, 0x0a, 0x0a, 0x64, 0x72, 0x69, 0x66, 0x74, 0x65, 0x64, 0x5f, 0x61,
+	0x74, 0x18, 0x14, 0x20, 0x01, 0x28, 0x04, 0x52, 0x09, 0x64, 0x72, 0x69, 0x66, 0x74, 0x65, 0x64,
+	0x41, 0x74, 0x12, 0x18, 0x0a, 0x07, 0x75, 0x6e, 0x72, 0x65, 0x61, 0x64, 0x79, 0x18, 0x15, 0x20,
+	0x01, 0x28, 0x09, 0x52, 0x07, 0x75, 0x6e, 0x72, 0x65, 0x61, 0x64, 0x79, 0x12, 0x39, 0x0a, 0x08,
+	0x72, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x73, 0x18, 0x16, 0x20, 0x01, 0x28, 0x0b, 0x32, 0x1d,
+	0x2e, 0x63, 0x6f, 0x75, 0x6e, 0x74, 0x65, 0x72, 0x73, 0x69, 0x67, 0x6e, 0x2e, 0x76, 0x31, 0x2e,
+	0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x43, 0x6f, 0x75, 0x6e, 0x74, 0x73, 0x52, 0x08, 0x72,
+	0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x73, 0x22, 0x5b, 0x0a, 0x0d, 0x52, 0x65, 0x71, 0x75, 0x65,
 	0x73, 0x74, 0x43, 0x6f, 0x75, 0x6e, 0x74, 0x73, 0x12, 0x14, 0x0a, 0x05, 0x74, 0x6f, 0x74, 0x61,
 	0x6c, 0x18, 0x01, 0x20, 0x01, 0x28, 0x04, 0x52, 0x05, 0x74, 0x6f, 0x74, 0x61, 0x6c, 0x12, 0x16,
 	0x0a, 0x06, 0x65, 0x72, 0x72, 0x6f, 0x72, 0x73, 0x18, 0x02, 0x20, 0x01, 0x28, 0x04, 0x52, 0x06,
@@ -4117,16 +4125,16 @@ var file_countersign_v1_config_proto_rawDesc = []byte{
 	0x65, 0x72, 0x77, 0x72, 0x69, 0x74, 0x74, 0x65, 0x6e, 0x18, 0x0c, 0x20, 0x01, 0x28, 0x08, 0x52,
 	0x0d, 0x69, 0x73, 0x4f, 0x76, 0x65, 0x72, 0x77, 0x72, 0x69, 0x74, 0x74, 0x65, 0x6e, 0x12, 0x18,
 	0x0a, 0x07, 0x77, 0x72, 0x69, 0x74, 0x74, 0x65, 0x6e, 0x18, 0x0d, 0x20, 0x01, 0x28, 0x0d, 0x52,
-	0x07, 0x77, 0x72, 0x69, 0x74, 0x74, 0x65, 0x6e, 0x12, 0x37, 0x0a, 0x07, 0x76, 0x65, 0x72, 0x64,
-	0x69, 0x63, 0x74, 0x18, 0x0e, 0x20, 0x01, 0x28, 0x0b, 0x32, 0x1d, 0x2e, 0x63, 0x6f, 0x75, 0x6e,
-	0x74, 0x65, 0x72, 0x73, 0x69, 0x67, 0x6e, 0x2e, 0x76, 0x31, 0x2e, 0x43, 0x68, 0x61, 0x6e, 0x67,
-	0x65, 0x56, 0x65, 0x72, 0x64, 0x69, 0x63, 0x74, 0x52, 0x07, 0x76, 0x65, 0x72, 0x64, 0x69, 0x63,
-	0x74, 0x12, 0x14, 0x0a, 0x05, 0x65, 0x61, 0x72, 0x6c, 0x79, 0x18, 0x0f, 0x20, 0x01, 0x28, 0x0d,
-	0x52, 0x05, 0x65, 0x61, 0x72, 0x6c, 0x79, 0x12, 0x3b, 0x0a, 0x08, 0x72, 0x65, 0x71, 0x75, 0x65,
-	0x73, 0x74, 0x73, 0x18, 0x10, 0x20, 0x03, 0x28, 0x0b, 0x32, 0x1f, 0x2e, 0x63, 0x6f, 0x75, 0x6e,
-	0x74, 0x65, 0x72, 0x73, 0x69, 0x67, 0x6e, 0x2e, 0x76, 0x31, 0x2e, 0x53, 0x65, 0x72, 0x76, 0x69,
-	0x63, 0x65, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x73, 0x52, 0x08, 0x72, 0x65, 0x71, 0x75,
-	0x65, 0x73, 0x74, 0x73, 0x22, 0xbe, 0x03, 0x0a, 0x0f, 0x53, 0x65, 0x72, 0x76, 0x69, 0x63, 0x65,
+	0x07, 0x77, 0x72, 0x69, 0x74, 0x74, 0x65, 0x6e, 0x12, 0x14, 0x0a, 0x05, 0x65, 0x61, 0x72, 0x6c,
+	0x79, 0x18, 0x0f, 0x20, 0x01, 0x28, 0x0d, 0x52, 0x05, 0x65, 0x61, 0x72, 0x6c, 0x79, 0x12, 0x3b,
+	0x0a, 0x08, 0x72, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x73, 0x18, 0x10, 0x20, 0x03, 0x28, 0x0b,
+	0x32, 0x1f, 0x2e, 0x63, 0x6f, 0x75, 0x6e, 0x74, 0x65, 0x72, 0x73, 0x69, 0x67, 0x6e, 0x2e, 0x76,
+	0x31, 0x2e, 0x53, 0x65, 0x72, 0x76, 0x69, 0x63, 0x65, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74,
+	0x73, 0x52, 0x08, 0x72, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x73, 0x12, 0x37, 0x0a, 0x07, 0x76,
+	0x65, 0x72, 0x64, 0x69, 0x63, 0x74, 0x18, 0x0e, 0x20, 0x01, 0x28, 0x0b, 0x32, 0x1d, 0x2e, 0x63,
+	0x6f, 0x75, 0x6e, 0x74, 0x65, 0x72, 0x73, 0x69, 0x67, 0x6e, 0x2e, 0x76, 0x31, 0x2e, 0x43, 0x68,
+	0x61, 0x6e, 0x67, 0x65, 0x56, 0x65, 0x72, 0x64, 0x69, 0x63, 0x74, 0x52, 0x07, 0x76, 0x65, 0x72,
+	0x64, 0x69, 0x63, 0x74, 0x22, 0xbe, 0x03, 0x0a, 0x0f, 0x53, 0x65, 0x72, 0x76, 0x69, 0x63, 0x65,
 	0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x73, 0x12, 0x18, 0x0a, 0x07, 0x73, 0x65, 0x72, 0x76,
 	0x69, 0x63, 0x65, 0x18, 0x01, 0x20, 0x01, 0x28, 0x09, 0x52, 0x07, 0x73, 0x65, 0x72, 0x76, 0x69,
 	0x63, 0x65, 0x12, 0x18, 0x0a, 0x07, 0x66, 0x69, 0x6e, 0x64, 0x69, 0x6e, 0x67, 0x18, 0x02, 0x20,
@@ -4321,8 +4329,8 @@ var file_countersign_v1_config_proto_depIdxs = []int32{
 	35, // 30: countersign.v1.AdoptionResponse.adoptions:type_name -> countersign.v1.Adoption
 	40, // 31: countersign.v1.Adoption.states:type_name -> countersign.v1.StragglerCount
 	41, // 32: countersign.v1.Adoption.stragglers:type_name -> countersign.v1.Straggler
-	39, // 33: countersign.v1.Adoption.verdict:type_name -> countersign.v1.ChangeVerdict
-	36, // 34: countersign.v1.Adoption.requests:type_name -> countersign.v1.ServiceRequests
+	36, // 33: countersign.v1.Adoption.requests:type_name -> countersign.v1.ServiceRequests
+	39, // 34: countersign.v1.Adoption.verdict:type_name -> countersign.v1.ChangeVerdict
 	37, // 35: countersign.v1.ServiceRequests.with_change:type_name -> countersign.v1.RequestSummary
 	37, // 36: countersign.v1.ServiceRequests.without_change:type_name -> countersign.v1.RequestSummary
 	37, // 37: countersign.v1.ServiceRequests.before:type_name -> countersign.v1.RequestSummary

@@ -103,7 +103,7 @@ type SignedMessage struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	Envelope *Envelope `protobuf:"bytes,1,opt,name=envelope,proto3" json:"envelope,omitempty"`
+	Envelope *Envelope `protobuf:"bytes,1,opt,name=envelope,proto3" json:"envelope,omitempty"` // @required
 	Detached [][]byte  `protobuf:"bytes,2,rep,name=detached,proto3" json:"detached,omitempty"`
 }
 

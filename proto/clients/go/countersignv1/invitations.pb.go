@@ -263,7 +263,7 @@ type HandInResponse struct {
 	// The short codes of other requests that were made with the same invitation.
 	Rivals []string `protobuf:"bytes,1,rep,name=rivals,proto3" json:"rivals,omitempty"`
 	// For a node, in PEM. Empty until the change that adds the node is active.
-	Certificate string `protobuf:"bytes,2,opt,name=certificate,proto3" json:"certificate,omitempty"`
+	Certificate string `protobuf:"bytes,2,opt,name=certificate,proto3" json:"certificate,omitempty"` // @omitEmpty
 }
 
 func (x *HandInResponse) Reset() {
@@ -318,9 +318,9 @@ type ListRequestsRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	// All requests for this person or node. If empty, the requests that nobody has proposed yet.
-	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"` // @omitEmpty
 	// Only requests that this person may propose.
-	Person string `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"`
+	Person string `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"` // @omitEmpty
 }
 
 func (x *ListRequestsRequest) Reset() {
@@ -659,9 +659,9 @@ type ListRecordsRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	// The invitations for this person or node.
-	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"` // @omitEmpty
 	// The invitations that this key has signed.
-	KeyId string `protobuf:"bytes,2,opt,name=key_id,json=keyId,proto3" json:"key_id,omitempty"`
+	KeyId string `protobuf:"bytes,2,opt,name=key_id,json=keyId,proto3" json:"key_id,omitempty"` // @omitEmpty
 }
 
 func (x *ListRecordsRequest) Reset() {
