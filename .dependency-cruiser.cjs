@@ -75,7 +75,7 @@ const inner = Object.entries({
   domain: ['kubernetes/comparison'],
   'client/api': ['follow', 'invitations'],
   'server/node': ['config', 'transport', 'tracing'],
-  'server/api': ['access', 'admin', 'grpc', 'http', 'reading', 'invitations', 'login', 'maintenance', 'reports', 'trials'],
+  'server/api': ['access', 'admin', 'answers', 'grpc', 'http', 'reading', 'invitations', 'login', 'maintenance', 'reports', 'trials'],
   tasks: ['pull-requests/forge', 'provisioning/launcher'],
   daemons: ['edge', 'file-agent', 'kubernetes/admission', 'kubernetes/apply', 'made-up', 'mcp', 'witness', 'exec', 'trial',
     'check', 'runner', 'sandbox', 'local-port', 'ofrep', 'scrape'],

@@ -1,10 +1,9 @@
 import type { FastifyInstance } from 'fastify'
 import type { Adoption } from '../../../domain/rollouts/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
-import type { ConfigReads } from '../../node/ports/index.js'
+import { answerAdoptions } from '../answers/index.js'
 import { admit, readFor } from '../http/index.js'
-import { readFewAtOnce } from '../reading/index.js'
-import { adoptionsOf, type Fleet } from '../reports/index.js'
+import type { Fleet } from '../reports/index.js'
 import { operations } from './operations.js'
 import type { ReaderOf } from './page-reader.js'
 import { changeParams } from './routes.js'
@@ -22,15 +21,10 @@ export function addAdoptionRoute(
       admit(request, readers.callers)
       const { changeId } = request.params
       const { node } = readers.of(request)
-      const { value } = await readFewAtOnce(node, readFor(reply), (now: () => ConfigReads) =>
-        adoptionsOf(now, units, {
-          changeIds: [changeId],
-          paths: [],
-          seesAllOf: node.filter().seesAllOf,
-        }),
-      )
+      const query = { changeIds: [changeId], paths: [] }
+      const { adoptions } = await answerAdoptions({ node, units }, readFor(reply), query)
       const counts = { units: 0, reached: 0, applied: 0, failed: 0, states: {}, stragglers: [] }
-      return value[0] ?? { changeId, of: 'change', ...counts, isComplete: false }
+      return adoptions[0] ?? { changeId, of: 'change', ...counts, isComplete: false }
     },
   )
 }

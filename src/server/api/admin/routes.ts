@@ -11,6 +11,7 @@ import type {
   SignalsPort,
 } from '../../node/ports/index.js'
 import { servesLogToAll, type NodeReads } from '../access/index.js'
+import { answerIncidents } from '../answers/index.js'
 import {
   addProbes,
   described,
@@ -22,7 +23,7 @@ import {
   type RouteRow,
 } from '../http/index.js'
 import type { Maintenance } from '../maintenance/index.js'
-import { incidentsPage, readInSlices, type ViewClock } from '../reading/index.js'
+import { readInSlices, type ViewClock } from '../reading/index.js'
 import type { Fleet } from '../reports/index.js'
 import { changeFilters, statesIn } from './change-filters.js'
 import { changesView, type ChangesView } from './changes-view.js'
@@ -282,16 +283,8 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
   server.get<{ Querystring: Pick<ChangesQuery, 'limit' | 'before'> }>(
     '/incidents',
     withQuery(operations.incidents, incidentsQuery),
-    async (request, reply) => {
-      const { query } = request
-      const { value, firstRevision: revision } = await readInSlices(
-        readerOf(request).node,
-        readFor(reply),
-        (now: () => ConfigReads) => incidentsPage(now, query),
-      )
-      const next = value.length < query.limit ? null : (value.at(-1)?.beganIndex ?? null)
-      return { incidents: value.map((one) => units?.incidents.current(one) ?? one), revision, next }
-    },
+    (request, reply) =>
+      answerIncidents({ node: readerOf(request).node, units }, readFor(reply), request.query),
   )
   addFindRoutes(server, readerOf, clock)
   addIncidentRoutes(server, parts)

@@ -1,11 +1,11 @@
 /** `GET /services` and `GET /service`. They show values, so they admit only callers that may read the configuration here. */
 import type { FastifyInstance } from 'fastify'
 import type { ConfigCallers } from '../../node/config/index.js'
-import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
+import type { UnitsPort } from '../../node/ports/index.js'
 import type { ServiceQuery } from '../../../domain/queries/index.js'
+import { answerService, answerServices } from '../answers/index.js'
 import { admit, Encoded, readFor, sendJson } from '../http/index.js'
-import { readFewAtOnce, type ViewClock } from '../reading/index.js'
-import { getService, listServices } from '../reports/index.js'
+import type { ViewClock } from '../reading/index.js'
 import { operations } from './operations.js'
 import type { ReaderOf } from './page-reader.js'
 
@@ -21,30 +21,22 @@ export function addServiceViewRoutes(
   units: UnitsPort,
   clock: () => ViewClock,
 ): void {
+  const wallMs = (): number => clock().nowMs
   server.get('/services', { config: operations.services }, async (request, reply) => {
     admit(request, readers.callers)
-    const { node } = readers.of(request)
-    const { value, revision } = await readFewAtOnce(
-      node,
-      readFor(reply),
-      (now: () => ConfigReads) => {
-        const asked = { nowMs: clock().nowMs, seesAll: node.filter().seesAllOf('/') }
-        return listServices(now, units, asked, (row) => Buffer.from(JSON.stringify(row)))
-      },
+    const source = { node: readers.of(request).node, units, wallMs }
+    const list = await answerServices(source, readFor(reply), (row) =>
+      Buffer.from(JSON.stringify(row)),
     )
-    return sendJson(reply, { ...value, services: new Encoded(value.services), revision })
+    return sendJson(reply, { ...list, services: new Encoded(list.services) })
   })
   server.get<{ Querystring: ServiceQuery }>(
     '/service',
     { schema: { querystring }, config: operations.service },
     async (request, reply) => {
       admit(request, readers.callers)
-      const { value, revision } = await readFewAtOnce(
-        readers.of(request).node,
-        readFor(reply),
-        (now: () => ConfigReads) => getService(now, units, clock().nowMs, request.query),
-      )
-      return { ...value, revision }
+      const source = { node: readers.of(request).node, units, wallMs }
+      return answerService(source, readFor(reply), request.query)
     },
   )
 }

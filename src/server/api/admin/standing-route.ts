@@ -1,10 +1,9 @@
 /** `GET /standing`. It shows values, so it admits only callers that may read the configuration on this port. */
 import type { FastifyInstance } from 'fastify'
-import type { Steps } from '../../../base/steps.js'
 import type { ConfigCallers } from '../../node/config/index.js'
-import type { ConfigReads } from '../../node/ports/index.js'
+import { answerStanding } from '../answers/index.js'
 import { admit, Encoded, readFor, sendJson } from '../http/index.js'
-import { listStanding, readInSlices, type ViewClock } from '../reading/index.js'
+import type { ViewClock } from '../reading/index.js'
 import { operations } from './operations.js'
 import type { ReaderOf } from './page-reader.js'
 
@@ -15,23 +14,17 @@ export function addStandingRoute(
 ): void {
   server.get('/standing', { config: operations.standing }, async (request, reply) => {
     admit(request, readers.callers)
-    const { value, firstRevision: revision } = await readInSlices(
-      readers.of(request).node,
+    const { approvals, temporary, revision } = await answerStanding(
+      { node: readers.of(request).node, wallMs: () => clock().nowMs },
       readFor(reply),
-      function* (now: () => ConfigReads) {
-        const { approvals, temporary } = yield* listStanding(now, clock().nowMs)
-        return { approvals: yield* encode(approvals), temporary: yield* encode(temporary) }
-      },
+      { approval: encode, temporary: encode },
     )
-    return sendJson(reply, { ...value, revision })
+    return sendJson(reply, {
+      approvals: new Encoded(approvals),
+      temporary: new Encoded(temporary),
+      revision,
+    })
   })
 }
 
-function* encode(rows: readonly object[]): Steps<Encoded> {
-  const items: Buffer[] = []
-  for (const row of rows) {
-    items.push(Buffer.from(JSON.stringify(row)))
-    yield 0
-  }
-  return new Encoded(items)
-}
+const encode = (row: object): Buffer => Buffer.from(JSON.stringify(row))

@@ -41,12 +41,12 @@ import {
   type NodeReads,
   type ReaderIdentity,
 } from '../access/index.js'
+import { answerStanding } from '../answers/index.js'
 import {
   changesPage,
   differenceOf,
   readInSlices,
   readPaced,
-  listStanding,
   type Caller,
 } from '../reading/index.js'
 import {
@@ -195,15 +195,22 @@ export function changesService(
     }),
     listStanding: unary(context, methods.listStanding, async (request, caller) => {
       const how = { consistency: fields.consistency(request), caller }
-      const { value, firstRevision: revision } = await readInSlices(
-        reads,
+      const { endsUnder } = request
+      if (endsUnder !== undefined) {
+        const found = await readInSlices(reads, how, (now: () => ConfigReads) =>
+          encodeEnds(now(), fields.prefix(endsUnder)),
+        )
+        return joined([found.value, encodeStanding({ revision: found.firstRevision })])
+      }
+      const { approvals, temporary, revision } = await answerStanding(
+        { node: reads, wallMs: context.wallMs },
         how,
-        (now: () => ConfigReads) =>
-          request.endsUnder === undefined
-            ? encodeStanding(now, context.wallMs())
-            : encodeEnds(now(), fields.prefix(request.endsUnder)),
+        {
+          approval: (row) => encodeStanding({ approvals: [row] }),
+          temporary: (row) => encodeStanding({ temporary: [row] }),
+        },
       )
-      return joined([...value, methods.listStanding.response.encode({ ...noStanding, revision })])
+      return joined([...approvals, ...temporary, encodeStanding({ revision })])
     }),
     preview: unary(context, methods.preview, async (message, caller) => {
       const command = await commandOf(node, message, allTypes, verifyPreview)
@@ -251,25 +258,14 @@ async function onlyIdWith(
   return found.length === 1 ? found[0]?.changeId : undefined
 }
 
-const noStanding = { approvals: [], temporary: [], ends: [], revision: 0 }
+const { response: standingList } = changesMethods.listStanding
 
-function* encodeEnds(reads: ConfigReads, prefix: string): Steps<readonly Uint8Array[]> {
+const encodeStanding = (part: Partial<ReturnType<typeof standingList.decode>>): Uint8Array =>
+  standingList.encode({ approvals: [], temporary: [], ends: [], revision: 0, ...part })
+
+function* encodeEnds(reads: ConfigReads, prefix: string): Steps<Uint8Array> {
   const ends = yield* reads.pendingEnds((path) => isAtOrBelow(path, prefix))
-  return [changesMethods.listStanding.response.encode({ ...noStanding, ends })]
-}
-
-function* encodeStanding(now: () => ConfigReads, nowMs: Ms): Steps<readonly Uint8Array[]> {
-  const { approvals, temporary } = yield* listStanding(now, nowMs)
-  const rows = [
-    ...approvals.map((one) => ({ approvals: [one] })),
-    ...temporary.map((one) => ({ temporary: [one] })),
-  ]
-  const parts: Uint8Array[] = []
-  for (const row of rows) {
-    parts.push(changesMethods.listStanding.response.encode({ ...noStanding, ...row }))
-    yield 0
-  }
-  return parts
+  return encodeStanding({ ends })
 }
 
 function* encodeDiff({ diff }: PreviewView): Steps<readonly Uint8Array[]> {

@@ -2,7 +2,8 @@ import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../../base/errors.js'
 import type { ConfigReads, NodePort } from '../../node/ports/index.js'
 import { incidentsMethods } from '../../../wire/index.js'
-import { incidentsPage, readInSlices, timelinePage } from '../reading/index.js'
+import { answerIncidents } from '../answers/index.js'
+import { readInSlices, timelinePage } from '../reading/index.js'
 import type { Fleet } from '../reports/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
@@ -19,13 +20,8 @@ export function incidentsService(
       const limit = fields.limit(request.limit, defaultLimit)
       const before = request.before === 0 ? {} : { before: request.before }
       const how = { consistency: fields.consistency(request), caller }
-      const { value, firstRevision: revision } = await readInSlices(
-        node,
-        how,
-        (now: () => ConfigReads) => incidentsPage(now, { limit, ...before }),
-      )
-      const next = value.length < limit ? 0 : (value.at(-1)?.beganIndex ?? 0)
-      return { incidents: value.map((one) => incidents.current(one)), revision, next }
+      const list = await answerIncidents({ node, units: context.units }, how, { limit, ...before })
+      return { ...list, next: list.next ?? 0 }
     }),
     timeline: unary(context, incidentsMethods.timeline, async (request, caller) => {
       const query = {

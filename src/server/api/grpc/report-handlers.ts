@@ -3,11 +3,10 @@ import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { limits } from '../../../core/approval/index.js'
 import { isLoopback } from '../../../base/address.js'
 import { CountersignError } from '../../../base/errors.js'
-import type { ConfigReads } from '../../node/ports/index.js'
 import { configMethods } from '../../../wire/index.js'
 import type { NodeReads, ReaderIdentity } from '../access/index.js'
-import { readFewAtOnce } from '../reading/index.js'
-import { adoptionsOf, type Fleet, type ReportIntake } from '../reports/index.js'
+import { answerAdoptions } from '../answers/index.js'
+import type { Fleet, ReportIntake } from '../reports/index.js'
 import * as fields from './fields.js'
 import { addressOf, unary, type ServiceContext } from './handlers.js'
 
@@ -49,11 +48,7 @@ export function reportHandlers(
         changeIds: request.changeIds.map(fields.changeId),
         paths: request.paths.map(pathOrPrefix),
       }
-      const how = { consistency: fields.consistency(request), caller }
-      const { value, revision } = await readFewAtOnce(source.node, how, (now: () => ConfigReads) =>
-        adoptionsOf(now, source.units, { ...query, seesAllOf: source.node.filter().seesAllOf }),
-      )
-      return { adoptions: value, revision }
+      return answerAdoptions(source, { consistency: fields.consistency(request), caller }, query)
     }),
   }
 }

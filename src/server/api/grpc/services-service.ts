@@ -1,9 +1,8 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
-import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
+import type { UnitsPort } from '../../node/ports/index.js'
 import { servicesMethods } from '../../../wire/index.js'
 import type { NodeReads } from '../access/index.js'
-import { readFewAtOnce } from '../reading/index.js'
-import { getService, listServices } from '../reports/index.js'
+import { answerService, answerServices } from '../answers/index.js'
 import * as fields from './fields.js'
 import { joined, unary, type ServiceContext } from './handlers.js'
 
@@ -13,23 +12,18 @@ export function servicesService(
   context: ServiceContext & { readonly units: UnitsPort },
   node: NodeReads,
 ): UntypedServiceImplementation {
-  const { units, wallMs } = context
+  const source = { node, units: context.units, wallMs: context.wallMs }
   const { encode } = servicesMethods.list.response
   return {
     list: unary(context, servicesMethods.list, async (request, caller) => {
       const how = { consistency: fields.consistency(request), caller }
-      const { value, revision } = await readFewAtOnce(node, how, (now: () => ConfigReads) => {
-        const asked = { nowMs: wallMs(), seesAll: node.filter().seesAllOf('/') }
-        return listServices(now, units, asked, (row) => encode({ ...emptyList, services: [row] }))
-      })
-      return joined([...value.services, encode({ ...value, services: [], revision })])
-    }),
-    get: unary(context, servicesMethods.get, async (request, caller) => {
-      const how = { consistency: fields.consistency(request), caller }
-      const { value, revision } = await readFewAtOnce(node, how, (now: () => ConfigReads) =>
-        getService(now, units, wallMs(), request),
+      const list = await answerServices(source, how, (row) =>
+        encode({ ...emptyList, services: [row] }),
       )
-      return { ...value, revision }
+      return joined([...list.services, encode({ ...list, services: [] })])
     }),
+    get: unary(context, servicesMethods.get, (request, caller) =>
+      answerService(source, { consistency: fields.consistency(request), caller }, request),
+    ),
   }
 }
