@@ -16,17 +16,19 @@ interface ReaderFields {
 
 type WithViewer<Request> = Omit<Request, keyof ReaderFields> & { readonly reader?: Viewer }
 
-/** `tree` takes precedence if a reader is named too. */
+const treeFields: object = { reader: null, tree: true }
+
+/** `tree` takes precedence if a reader is named too. `Object.assign` is faster than a spread with further fields. */
 function withViewer<Request extends ReaderFields, Response>(
   method: Method<Request, Response>,
 ): Method<WithViewer<Request>, Response> {
   const read = (request: Request): WithViewer<Request> => {
     if (request.tree !== true) return request
     const { tree: _tree, ...others } = request
-    return { ...(others as WithViewer<Request>), reader: 'tree' }
+    return Object.assign(others as WithViewer<Request>, { reader: 'tree' as const })
   }
   const write = (request: WithViewer<Request>): Request =>
-    (request.reader === 'tree' ? { ...request, reader: undefined, tree: true } : request) as Request
+    (request.reader === 'tree' ? Object.assign({}, request, treeFields) : request) as Request
   return { ...method, request: reshaped(method.request, read, write) }
 }
 
