@@ -54,12 +54,13 @@ export async function followLinks(file: string): Promise<string> {
 export async function replaceWithDraft(
   target: string,
   fill: (draft: FileHandle, folder: string) => Promise<void>,
+  mode = newFileMode,
 ): Promise<void> {
   const parent = await realpath(path.dirname(target))
   await removeDrafts(target, Date.now() - draftAgeMsMax)
   const folder = await mkdtemp(path.join(parent, draftPrefixOf(target)))
   try {
-    const draft = await open(path.join(folder, draftName), 'wx', newFileMode)
+    const draft = await open(path.join(folder, draftName), 'wx', mode)
     try {
       await fill(draft, folder)
       await draft.sync()

@@ -1,10 +1,10 @@
 /** The file from which a service starts when no node answers. */
-import { randomBytes } from 'node:crypto'
-import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
+import { mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError, messageOf, systemCodeOf } from '../../base/errors.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { rangeOf } from '../../base/prefixes.js'
+import { replaceWithDraft } from '../../base/replace-file.js'
 import { sha256Hex } from '../../core/signing/index.js'
 import type { Skip } from '../api/follow/index.js'
 import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../api/secrets/sealed-mark.js'
@@ -136,20 +136,11 @@ export class CacheFile {
       const message = `The configuration is too large for the cache ${this.#file}. The limit is ${cacheCharactersMax} characters.`
       throw new CountersignError('CACHE_FAILED', message)
     }
-    // Containers that share the folder have the same process ids.
-    const draft = `${this.#file}.${randomBytes(6).toString('hex')}`
+    const text = `${hashOf(content)}\n${content}`
     try {
       await mkdir(path.dirname(this.#file), { recursive: true })
-      const handle = await open(draft, 'w', 0o600)
-      try {
-        await handle.writeFile(`${hashOf(content)}\n${content}`)
-        await handle.sync()
-      } finally {
-        await handle.close()
-      }
-      await rename(draft, this.#file)
+      await replaceWithDraft(this.#file, (draft) => draft.writeFile(text), 0o600)
     } catch (thrown) {
-      await rm(draft, { force: true }).catch(() => undefined)
       throw this.#failed('written', thrown)
     }
   }

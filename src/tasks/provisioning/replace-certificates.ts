@@ -1,6 +1,6 @@
 /** Replaces CAs and certificates in the local node folders, and checks which nodes have loaded them. */
 import type { X509Certificate } from 'node:crypto'
-import { chown, copyFile, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { chown, copyFile, readdir, readFile, stat, type FileHandle } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { splitAddress } from '../../base/address.js'
@@ -10,7 +10,7 @@ import { decodeLeniently } from '../../base/text.js'
 import { readFailure } from '../../base/failures.js'
 import { pathTo, tlsHandshake } from '../../base/tls-handshake.js'
 import type { ClusterNode, StatusView } from '../../client/api/index.js'
-import { syncFolder, writeFileSynced } from '../../base/durable-files.js'
+import { replaceWithDraft } from '../../base/replace-file.js'
 import type { Certified } from './enrolment.js'
 
 /** A node checks its certificate files every few seconds. */
@@ -144,15 +144,13 @@ export async function replaceKeepingOld(
   mode = 0o644,
 ): Promise<void> {
   const before = await stat(file).catch(() => null)
-  const draft = `${file}.new`
-  await rm(draft, { force: true })
-  await writeFileSynced(draft, content, before === null ? mode : before.mode & 0o777)
-  if (before !== null) {
+  const fill = async (draft: FileHandle): Promise<void> => {
+    await draft.writeFile(content)
+    if (before === null) return
     await copyFile(file, `${file}.old`)
-    if (process.getuid?.() === 0) {
-      for (const made of [draft, `${file}.old`]) await chown(made, before.uid, before.gid)
-    }
+    if (process.getuid?.() !== 0) return
+    await draft.chown(before.uid, before.gid)
+    await chown(`${file}.old`, before.uid, before.gid)
   }
-  await rename(draft, file)
-  await syncFolder(path.dirname(file))
+  await replaceWithDraft(file, fill, before === null ? mode : before.mode & 0o777)
 }
