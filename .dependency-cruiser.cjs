@@ -45,13 +45,13 @@ const allowed = {
     npm: ['@grpc/grpc-js', 'pino', '@secretlint', '@prometheus-io/lezer-promql', '@opentelemetry'] },
   // protobufjs is only for what reflection says (src/server/api/grpc/reflection.ts).
   'server/api': { node: 'any',
-    npm: ['@grpc', 'grpc-health-check', 'protobufjs', 'ajv', 'fastify', 'pino', 'prom-client'] },
+    npm: ['@grpc', 'grpc-health-check', 'protobufjs', 'ajv', 'fastify', 'cookie', 'pino', 'prom-client'] },
   'server/start': { npm: ['pino'], node: 'any' },
 
   ...Object.fromEntries(tasks.map((folder) => [folder, { node: 'any' }])),
   'tasks/provisioning': { npm: ['@peculiar/x509', 'reflect-metadata'], node: 'any' },
 
-  daemons: { npm: ['fastify', 'prom-client', 'ajv', '@modelcontextprotocol/server', '@prometheus-io/lezer-promql'], node: 'any' },
+  daemons: { npm: ['fastify', '@fastify/cors', 'prom-client', 'ajv', '@modelcontextprotocol/server', '@prometheus-io/lezer-promql'], node: 'any' },
   web: { types: ['server', 'daemons'], npm: ['preact', 'uplot', '@noble/hashes'] },
   cli: { npm: ['commander', 'yaml', 'string-width', 'uqr'], node: 'any' },
 }

@@ -1,4 +1,5 @@
 /** The port of an edge for browsers and phones. It has only the results of public flags, so it may face the internet. */
+import cors, { type FastifyCorsOptions } from '@fastify/cors'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { CountersignError } from '../../base/errors.js'
 import { isPath } from '../../core/approval/index.js'
@@ -89,24 +90,15 @@ function prefixOf({ originalUrl }: FastifyRequest): string {
 
 /** A request of another origin is answered too, since a page on this port's own address sends one. Browsers hide that answer. */
 function allowOrigins(server: FastifyInstance, origins: readonly string[]): void {
-  server.addHook('onRequest', ({ headers: { origin } }, reply, done) => {
-    void reply.header('vary', 'Origin')
-    if (origin !== undefined && (origins.includes(origin) || origins.includes('*'))) {
-      void reply.headers({
-        'access-control-allow-origin': origin,
-        'access-control-expose-headers': 'ETag',
-      })
-    }
-    done()
+  const options: FastifyCorsOptions = {
+    origin: origins.includes('*') || [...origins],
+    methods: ['GET', 'POST'],
+    exposedHeaders: 'ETag',
+    maxAge: 7200,
+    strictPreflight: false,
+  }
+  // Elsewhere OPTIONS is no preflight: a load balancer may probe with it.
+  void server.register(cors, {
+    delegator: ({ url }, done) => done(null, { ...options, preflight: url.startsWith(ofrepRoot) }),
   })
-  server.options(`${ofrepRoot}*`, ({ headers }, reply) =>
-    reply
-      .code(204)
-      .headers({
-        'access-control-allow-methods': 'GET, POST',
-        'access-control-allow-headers': headers['access-control-request-headers'] ?? '',
-        'access-control-max-age': 7200,
-      })
-      .send(),
-  )
 }

@@ -1,9 +1,10 @@
 /** The streams that tell providers to evaluate their flags again. An event says nothing else. */
 import type { ServerResponse } from 'node:http'
 import { timeSlices } from '../../base/time-slices.js'
+import { emptyComment, frameEvent } from '../../server/api/http/index.js'
 import { keepAliveMs, retryMs } from './limits.js'
 
-const refetch = 'event: message\ndata: {"type":"refetchEvaluation"}\n\n'
+const refetch = { event: 'message', data: '{"type":"refetchEvaluation"}' }
 
 export class FlagEvents {
   readonly #streamsMax: number
@@ -11,7 +12,7 @@ export class FlagEvents {
   readonly #streams = new Map<string, Set<ServerResponse>>()
   #size = 0
   readonly #timer = setInterval(() => {
-    for (const prefix of this.prefixes) void this.#send(prefix, ':\n\n')
+    for (const prefix of this.prefixes) void this.#send(prefix, emptyComment)
   }, keepAliveMs).unref()
 
   constructor(streamsMax: number) {
@@ -26,7 +27,7 @@ export class FlagEvents {
   add(prefix: string, response: ServerResponse): void {
     if (this.#size >= this.#streamsMax || response.destroyed) {
       // An EventSource would give up for good after an error status.
-      response.end(`retry: ${retryMs.refused}\n\n`)
+      response.end(frameEvent({ retry: retryMs.refused }))
       return
     }
     const streams = this.#streams.get(prefix) ?? new Set()
@@ -39,11 +40,11 @@ export class FlagEvents {
       if (streams.size === 0) this.#streams.delete(prefix)
     })
     // A flag may have changed since the provider's last evaluation, or while its stream was broken.
-    response.write(`retry: ${retryMs.broken}\n${refetch}`)
+    response.write(frameEvent({ retry: retryMs.broken, ...refetch }))
   }
 
   announce(prefix: string): void {
-    void this.#send(prefix, refetch)
+    void this.#send(prefix, frameEvent(refetch))
   }
 
   close(): void {

@@ -4,7 +4,13 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { CountersignError } from '../../base/errors.js'
 import { timeSlices } from '../../base/time-slices.js'
 import { User, type Context } from '../../domain/flags/index.js'
-import { answerError, fromThrown, isTagKnown, leftOut } from '../../server/api/http/index.js'
+import {
+  answerError,
+  eventStreamType,
+  fromThrown,
+  isTagKnown,
+  leftOut,
+} from '../../server/api/http/index.js'
 import { contextIn } from './context.js'
 import type { FlagEvents } from './events.js'
 import type { Flags } from './flags.js'
@@ -73,7 +79,7 @@ export function addOfrepRoutes(server: FastifyInstance, options: OfrepOptions): 
     scope.get(eventsRoute, { config, exposeHeadRoute: false }, (request, reply) => {
       const prefix = prefixOf(request)
       // nginx would otherwise hold the events back until its buffer is full.
-      void reply.type('text/event-stream; charset=utf-8').header('x-accel-buffering', 'no').hijack()
+      void reply.type(eventStreamType).header('x-accel-buffering', 'no').hijack()
       events.add(prefix, reply.raw.writeHead(200, reply.getHeaders() as Record<string, string>))
     })
     done()

@@ -17,11 +17,11 @@ function contentOf(value: Json | undefined): WrittenPath['content'] {
   return value === undefined ? { kind: 'deleted' } : { kind: 'value', value }
 }
 
-async function openEdge(t: Test, connectionsMax = 100) {
+async function openEdge(t: Test, connectionsMax = 100, origins = [shop]) {
   const view = new View([])
   const flags = createFlagsServer({
     replica: { view, requireComplete: () => undefined },
-    origins: [shop],
+    origins,
     isReady: () => true,
     connectionsMax,
     unexpected: (error) => t.error(error),
@@ -172,6 +172,21 @@ await t.test('only the pages of listed origins may read an answer', async (t) =>
       t.equal(answer.headers.get('access-control-allow-origin'), origin === shop ? shop : null)
     t.equal(preflight.status, 204)
   }
+})
+
+await t.test('with "*", every page may ask, but only at the routes of OFREP', async (t) => {
+  const edge = await openEdge(t, 100, ['*'])
+  const headers = { origin: shop, 'access-control-request-headers': 'if-none-match' }
+  const preflight = await fetch(`${edge.url}/prod/shop${all}`, { method: 'OPTIONS', headers })
+  t.has(Object.fromEntries(preflight.headers), {
+    'access-control-allow-origin': shop,
+    'access-control-allow-methods': 'GET, POST',
+    'access-control-allow-headers': 'if-none-match',
+    'access-control-expose-headers': 'ETag',
+    'access-control-max-age': '7200',
+  })
+  const other = await fetch(`${edge.url}/other`, { method: 'OPTIONS', headers })
+  t.match(await other.json(), { error: { code: 'UNKNOWN_ROUTE' } })
 })
 
 await t.test('a public flag is found by its escaped name too', async (t) => {

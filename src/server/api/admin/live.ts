@@ -10,6 +10,7 @@ import { compareCodeUnits, sha256OfText } from '../../../core/signing/index.js'
 import type { ConfigReads, ResponsePort, SignalsPort } from '../../node/ports/index.js'
 import type { MachineEvent } from '../../../core/state-machine/index.js'
 import type { NodeReads } from '../access/index.js'
+import { eventStreamType, frameEvent } from '../http/index.js'
 import type { Maintenance } from '../maintenance/index.js'
 import { readForAll, readInSlices, type ViewClock } from '../reading/index.js'
 import type { Fleet } from '../reports/index.js'
@@ -93,12 +94,11 @@ export class Live {
     })
     response.writeHead(200, {
       ...headers,
-      'content-type': 'text/event-stream; charset=utf-8',
+      'content-type': eventStreamType,
       // Otherwise nginx holds events back until its buffer is full.
       'x-accel-buffering': 'no',
     })
-    // Browsers reconnect after this many milliseconds.
-    response.write('retry: 1000\n\n')
+    response.write(frameEvent({ retry: 1000 }))
     this.#listeners.add(listener)
     this.#interval ??= setInterval(() => {
       void this.#send()
@@ -142,7 +142,7 @@ export class Live {
       this.#broadcast(await this.#options.look({ touched, needsSnapshot }))
     } catch (error) {
       const { code, message } = CountersignError.from(error)
-      const event = `event: trouble\ndata: ${JSON.stringify({ code, message })}\n\n`
+      const event = frameEvent({ event: 'trouble', data: JSON.stringify({ code, message }) })
       this.#requireSnapshots()
       for (const listener of this.#listeners) this.#write(listener, event)
     }
@@ -156,8 +156,8 @@ export class Live {
       const follows = listener.knows === 'all'
       if (!follows && whole === null) continue
       const event = follows
-        ? `event: news\ndata: ${news}\n\n`
-        : `event: snapshot\ndata: ${whole ?? ''}\n\n`
+        ? frameEvent({ event: 'news', data: news })
+        : frameEvent({ event: 'snapshot', data: whole ?? '' })
       listener.knows = this.#write(listener, event) ? 'all' : 'old'
     }
   }

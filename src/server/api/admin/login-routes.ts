@@ -1,11 +1,19 @@
 /** The routes of the login. The provider sends the browser back to the page, which posts the answer here. */
+import { stringifySetCookie } from 'cookie'
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fastify'
 import { isLoopback } from '../../../base/address.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import { CountersignError } from '../../../base/errors.js'
 import type { LoginStart, LoginWishes } from '../../../client/login/index.js'
 import type { LoginKey, Confirmed } from '../../../domain/wording/review/index.js'
-import { pageOnly, refuseOtherPages, senderOf, type RouteRow } from '../http/index.js'
+import {
+  cookiesIn,
+  pageOnly,
+  refuseOtherPages,
+  senderOf,
+  sessionCookiePrefix,
+  type RouteRow,
+} from '../http/index.js'
 import { loginBodyBytesMax, sessionLifeMs, type Logins, type Session } from '../login/index.js'
 
 export const loginRoutes: readonly RouteRow[] = [
@@ -29,14 +37,10 @@ export interface LoggedIn {
 }
 
 /** Clusters on one host share their cookies, whatever their port. */
-const cookieOf = (clusterId: string): string => `countersign-${clusterId.slice(0, 8)}`
+const cookieOf = (clusterId: string): string => sessionCookiePrefix + clusterId.slice(0, 8)
 
-function tokenIn({ headers }: FastifyRequest, { clusterId }: Logins): string | undefined {
-  const start = `${cookieOf(clusterId)}=`
-  return headers.cookie
-    ?.split('; ')
-    .find((one) => one.startsWith(start))
-    ?.slice(start.length)
+function tokenIn(request: FastifyRequest, { clusterId }: Logins): string | undefined {
+  return cookiesIn(request)[cookieOf(clusterId)]
 }
 
 export function sessionIn(request: FastifyRequest, logins: Logins): Session | undefined {
@@ -56,7 +60,14 @@ export function addLoginRoutes(
   }
   // Without a path, the cookie holds for the folder of this route, wherever a proxy has mounted it.
   const cookie = (value: string, lifeMs: number, isSecure: boolean): string =>
-    `${cookieOf(logins.clusterId)}=${value}; Max-Age=${lifeMs / 1000}; HttpOnly; SameSite=Strict${isSecure ? '; Secure' : ''}`
+    stringifySetCookie({
+      name: cookieOf(logins.clusterId),
+      value,
+      maxAge: lifeMs / 1000,
+      httpOnly: true,
+      sameSite: 'strict',
+      secure: isSecure,
+    })
 
   server.get('/login', { config: pageOnly }, (request): LoginAnswer => {
     const session = sessionIn(request, logins)

@@ -17,6 +17,7 @@ import { readerHeader } from '../../../wire/index.js'
 import { entriesPage, readInSlices, valueAt } from '../reading/index.js'
 import { answerError, securityHeaders } from './server.js'
 import { Encoded, sendJson } from './send-json.js'
+import { eventStreamType, frameEvent } from './event-stream.js'
 import { readFor } from './requests.js'
 import {
   bodyOf,
@@ -174,7 +175,7 @@ export function serveConfig(server: FastifyInstance, options: ConfigReaders): Co
       void reply
         .code(200)
         .headers(streamHeaders)
-        .send(`retry: ${limits.refusedRetryMs}\nevent: refused\ndata: ${data}\n\n`)
+        .send(frameEvent({ retry: limits.refusedRetryMs, event: 'refused', data }))
     }
   }
 
@@ -225,7 +226,7 @@ export function serveConfig(server: FastifyInstance, options: ConfigReaders): Co
         ...streamHeaders,
         ...(notice !== undefined && { [readerHeader]: notice }),
       })
-      reply.raw.write(`retry: ${limits.retryMs}\n${positionEvent(start)}`)
+      reply.raw.write(frameEvent({ retry: limits.retryMs, ...positionEvent(start) }))
     })
     options.noteReader?.(selection, reply)
   }
@@ -313,7 +314,7 @@ const bodiless: Pick<Answer, 'send' | 'discard'> = {
   discard: () => undefined,
 }
 
-const streamHeaders = { 'content-type': 'text/event-stream; charset=utf-8' } as const
+const streamHeaders = { 'content-type': eventStreamType } as const
 
 /** A path without a value has revision 0, so a reader can wait for its first value. */
 const absentTag = '"0"'

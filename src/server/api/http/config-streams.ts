@@ -13,6 +13,7 @@ import type { Json, JsonObject } from '../../../core/signing/index.js'
 import type { EntryView } from '../../../domain/queries/index.js'
 import type { WrittenPath } from '../../../core/state-machine/index.js'
 import type { ReaderIdentity, ReaderPort } from '../access/index.js'
+import { frameEvent, type StreamEvent } from './event-stream.js'
 import { eventTextBytesMax, eventTextsMax, type ConfigHttpLimits } from './limits.js'
 
 /** A stream position: after all earlier revisions, and after the first `taken` changes of `revision`. */
@@ -181,7 +182,7 @@ export class ConfigStreams {
     const known = this.#texts.get(name)
     if (known !== undefined) return known
     const data = JSON.stringify(shownBatch(batch))
-    const text = Buffer.from(`event: change\nid: ${id}\ndata: ${data}\n\n`)
+    const text = Buffer.from(frameEvent({ event: 'change', id, data }))
     this.#texts.set(name, text)
     this.#textBytes += text.length
     for (const [oldest, { length }] of this.#texts) {
@@ -216,7 +217,7 @@ export class ConfigStreams {
       }
       const delivered = watch?.delivered() ?? 0
       if (delivered >= reader.at.revision) reader.at = { revision: delivered, taken: Infinity }
-      write(reader, positionEvent(reader.at))
+      write(reader, frameEvent(positionEvent(reader.at)))
     }
   }
 }
@@ -245,9 +246,9 @@ function closeWatch(reader: Reader): void {
  * A keep-alive whose id is the position at which the reader can resume. It has data because some clients ignore the id
  * of an event without data. The data looks like an empty change, for clients that ignore event names.
  */
-export function positionEvent(at: StreamPosition): string {
+export function positionEvent(at: StreamPosition): StreamEvent {
   const data = JSON.stringify({ revision: at.revision, written: [] })
-  return `event: position\nid: ${idOf(at)}\ndata: ${data}\n\n`
+  return { event: 'position', id: idOf(at), data }
 }
 
 /** The id `12` means after all of revision 12, and `12.1` means after its first activation. */

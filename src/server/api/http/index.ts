@@ -2,6 +2,7 @@ export { answerTlsToo, type PortIdentity } from './also-tls.js'
 export { addConfigRoutes } from './cluster-config-routes.js'
 export { isTagKnown, serveConfig } from './config-routes.js'
 export type { ConfigSource } from './config-streams.js'
+export { cookiesIn, sessionCookiePrefix } from './cookies.js'
 export {
   answerWith,
   described,
@@ -14,6 +15,7 @@ export {
   type Operation,
   type Security,
 } from './described.js'
+export { emptyComment, eventStreamType, frameEvent } from './event-stream.js'
 export { addExportRoute } from './export-route.js'
 export {
   anyJson,

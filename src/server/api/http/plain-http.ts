@@ -4,6 +4,7 @@ import { isLoopback } from '../../../base/address.js'
 import { CountersignError } from '../../../base/errors.js'
 import type { PresentState } from '../../node/ports/index.js'
 import type { ReaderIdentity } from '../access/index.js'
+import { cookiesIn, sessionCookiePrefix } from './cookies.js'
 import { onPagePort } from './requests.js'
 
 const why = 'This cluster is private, so it takes no token and gives no value over plain HTTP'
@@ -50,10 +51,12 @@ export function whileProtected(
 }
 
 /** Probes and metrics ignore a token, and a monitor may send its own to every target. */
-function isAnonymousRead({ method, headers, routeOptions }: FastifyRequest): boolean {
+function isAnonymousRead(request: FastifyRequest): boolean {
+  const { method, headers, routeOptions } = request
   if (routeOptions.config.probe !== undefined || routeOptions.url === '/metrics') return true
   const hasToken = 'authorization' in headers || 'countersign-token' in headers
-  const hasSession = /(^|; )countersign-/.test(headers.cookie ?? '')
+  const cookies = Object.keys(cookiesIn(request))
+  const hasSession = cookies.some((name) => name.startsWith(sessionCookiePrefix))
   return (method === 'GET' || method === 'HEAD') && !hasToken && !hasSession
 }
 

@@ -36,6 +36,7 @@ await t.test('another machine can send no token, session or message', async (t) 
     { headers: token },
     { headers: { 'countersign-token': 'abc' } },
     { headers: { cookie: 'theme=dark; countersign-0123abcd=abc' } },
+    { headers: { cookie: 'theme=dark;countersign-0123abcd=abc' } },
     { method: 'POST' as const },
   ]) {
     t.equal(await answerTo(request), 'TLS_NEEDED')
