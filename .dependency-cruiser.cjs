@@ -42,7 +42,7 @@ const allowed = {
 
   'server/storage': { types: engine, npm: ['level', 'crc-32'], node: ['fs', 'os', 'path'] },
   'server/node': { types: ['server/storage', 'client/api', 'client/replica', 'client/library'], node: 'any',
-    npm: ['@grpc/grpc-js', 'pino', '@secretlint', '@prometheus-io/lezer-promql', '@opentelemetry'] },
+    npm: ['@grpc/grpc-js', 'ajv', 'pino', '@secretlint', '@prometheus-io/lezer-promql', '@opentelemetry'] },
   // protobufjs is only for what reflection says (src/server/api/grpc/reflection.ts).
   'server/api': { node: 'any',
     npm: ['@grpc', 'grpc-health-check', 'protobufjs', 'ajv', 'fastify', 'cookie', 'pino', 'prom-client'] },

@@ -4,17 +4,17 @@
  */
 import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
+import type { DefinedError } from 'ajv'
 import { CountersignError, messageOf } from '../../../base/errors.js'
 import { tryParseJson } from '../../../base/parse-json.js'
 import { decodeText, splitList } from '../../../base/text.js'
 import { isObject } from '../../../base/unknown-json.js'
-import { firstFault, type Fault } from './first-fault.js'
 import { nearest } from '../../../base/nearest.js'
 import { pasteFaultInJson } from '../../../base/pasted-text.js'
 import {
-  configurationSchema,
   environmentName,
   patternWords,
+  schemaOf,
   settingKeys,
   settingOf,
   type NodeConfig,
@@ -148,17 +148,19 @@ function parse(key: SettingKey, text: string, source: string): unknown {
   }
 }
 
-function finish(given: Values, base: string, environment: Environment): NodeConfig {
+async function finish(given: Values, base: string, environment: Environment): Promise<NodeConfig> {
   const effective: Record<string, unknown> = {}
+  const chosen: Values = new Map()
   for (const key of settingKeys) {
     const setting: Setting = settingOf(key)
     const value = valueOf(key, setting, given)
     if (value === undefined && setting.isOptional === true) continue
     if (value === undefined) throw invalid(key, 'is missing')
-    set(effective, key, withPaths(setting, value, base))
+    const resolved = withPaths(setting, value, base)
+    set(effective, key, resolved)
+    if (given.has(key) || setting.defaultsTo !== undefined) chosen.set(key, resolved)
   }
-  const fault = firstFault(configurationSchema(), effective)
-  if (fault !== null) throw fromSchema(fault)
+  await checkValues(chosen)
   const config = effective as unknown as NodeConfig
   checkTogether(config, environment)
   return deepFreeze(config)
@@ -193,10 +195,33 @@ function set(target: Record<string, unknown>, key: string, value: unknown): void
   else ((target[first] ??= {}) as Record<string, unknown>)[second] = value
 }
 
-function fromSchema({ at, rule, mismatch }: Fault): CountersignError {
-  const words = patternWords.get(mismatch?.pattern)
-  if (words === undefined) return invalid(at.join('.'), rule)
-  return invalid(at.join('.'), `must be ${words}, not ${JSON.stringify(mismatch?.value)}`)
+/** Compiling a schema takes far longer than this one check, so it has only the keys of `values`. */
+async function checkValues(values: Values): Promise<void> {
+  const { Ajv } = await import('ajv')
+  // `verbose` puts the value into an error.
+  const ajv = new Ajv({
+    meta: false,
+    validateSchema: false,
+    code: { optimize: false },
+    verbose: true,
+  })
+  const properties = Object.fromEntries(
+    [...values.keys()].map((key) => [key, schemaOf(settingOf(key))]),
+  )
+  ajv.validate({ type: 'object', properties }, Object.fromEntries(values))
+  const [fault] = (ajv.errors ?? []) as DefinedError[]
+  if (fault !== undefined) throw invalid(keyAt(fault.instancePath), brokenRuleOf(fault))
+}
+
+/** Turns a JSON Pointer such as `/members/0/id` into `members.0.id`. */
+const keyAt = (pointer: string): string =>
+  pointer.slice(1).replaceAll('/', '.').replaceAll('~1', '/').replaceAll('~0', '~')
+
+function brokenRuleOf({ keyword, params, data, message = 'is invalid' }: DefinedError): string {
+  if (keyword === 'enum') return `must be one of ${params.allowedValues.join(', ')}`
+  if (keyword === 'minLength') return 'must not be empty'
+  const words = keyword === 'pattern' ? patternWords.get(params.pattern) : undefined
+  return words === undefined ? message : `must be ${words}, not ${JSON.stringify(data)}`
 }
 
 function checkTogether(config: NodeConfig, environment: Environment): void {

@@ -1,7 +1,7 @@
 /** Every configuration key. A key without a default is required unless it is marked optional. */
 import { definedFields } from '../../../base/defined-fields.js'
 import { keyBytesPerDayDefault } from '../limits.js'
-import type { Schema, ValueOf } from './first-fault.js'
+import type { Schema, ValueOf } from './value-schema.js'
 
 export interface Setting extends Schema {
   readonly type: NonNullable<Schema['type']>
@@ -609,37 +609,7 @@ export function environmentName(key: SettingKey): string {
   return `COUNTERSIGN_${key.replace(/[A-Z]/g, '_$&').replaceAll('.', '_').toUpperCase()}`
 }
 
-export function configurationSchema(): Schema {
-  const root = objectSchema()
-  for (const key of settingKeys) {
-    const [first = '', second] = key.split('.')
-    const setting = settingOf(key)
-    const schema = schemaOf(setting)
-    if (second === undefined) {
-      root.properties[first] = schema
-      if (setting.isOptional !== true) root.required.push(first)
-      continue
-    }
-    const section = (root.properties[first] ??= objectSchema()) as ObjectSchema
-    section.properties[second] = schema
-    if (setting.isOptional !== true) section.required.push(second)
-    if (!root.required.includes(first)) root.required.push(first)
-  }
-  return { ...root }
-}
-
-interface ObjectSchema {
-  readonly type: 'object'
-  readonly additionalProperties: false
-  readonly properties: Record<string, Schema>
-  readonly required: string[]
-}
-
-function objectSchema(): ObjectSchema {
-  return { type: 'object', additionalProperties: false, properties: {}, required: [] }
-}
-
-function schemaOf(setting: Setting): Schema {
+export function schemaOf(setting: Setting): Schema {
   const { type, pattern, minimum, maximum, maxItems, items, additionalProperties } = setting
   return {
     type,

@@ -6,7 +6,11 @@ import {
   renderConfigurationDocs,
 } from '../../../../src/server/node/config/index.js'
 import { savedForms } from '../../../support/saved-forms.js'
-import { environmentName, settingKeys } from '../../../../src/server/node/config/schema.js'
+import {
+  environmentName,
+  settingKeys,
+  settingOf,
+} from '../../../../src/server/node/config/schema.js'
 
 const base = t.testdir()
 let files = 0
@@ -40,6 +44,17 @@ await t.test(
     t.ok(Object.isFrozen(config) && Object.isFrozen(config.raft))
   },
 )
+
+await t.test('every default is also accepted when it is written out', async (t) => {
+  const file = await fileOf(least)
+  const environment = Object.fromEntries(
+    settingKeys.flatMap((key) => {
+      const value = settingOf(key).default
+      return value === undefined ? [] : [[environmentName(key), String(value)]]
+    }),
+  )
+  t.same(await loadNodeConfig({ file, environment }), await loadNodeConfig({ file }))
+})
 
 await t.test('an empty path does not stand for the folder of the file', async (t) => {
   const environment = { COUNTERSIGN_DATA_DIRECTORY: ' ' }
@@ -253,6 +268,9 @@ await t.test('what is wrong in its form is said in words, with what stands there
     [{ listen: { client: 'h:1 ' } }, /^`listen\.client` must be host:port, .*, not "h:1 "/],
     [{ peers: { 'node-2': 'h2' } }, /^`peers\.node-2` must be host:port, .*, not "h2"/],
     [{ nodeId: 'Node 1' }, /^`nodeId` must be lower-case letters, .*, not "Node 1"/],
+    [{ peers: { 'a/b~1': 7 } }, /^`peers\.a\/b~1` must be string\./],
+    [{ log: { level: 'loud' } }, /^`log\.level` must be one of trace, debug, .*, silent\./],
+    [{ members: [{ ...member, nodeKey: '' }] }, /^`members\.0\.nodeKey` must not be empty\./],
   ]
   for (const [more, message] of cases) {
     const loading = loadNodeConfig({ file: await fileOf({ ...least, ...more }) })
