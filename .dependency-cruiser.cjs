@@ -51,7 +51,8 @@ const allowed = {
   ...Object.fromEntries(tasks.map((folder) => [folder, { node: 'any' }])),
   'tasks/provisioning': { npm: ['@peculiar/x509', 'reflect-metadata'], node: 'any' },
 
-  daemons: { npm: ['fastify', '@fastify/cors', 'prom-client', 'ajv', '@modelcontextprotocol/server', '@prometheus-io/lezer-promql'], node: 'any' },
+  daemons: { npm: ['fastify', '@fastify/cors', 'prom-client', 'ajv', 'asn1js', '@modelcontextprotocol/server',
+    '@prometheus-io/lezer-promql'], node: 'any' },
   web: { types: ['server', 'daemons'], npm: ['preact', 'uplot', '@noble/hashes'] },
   cli: { npm: ['commander', 'yaml', 'string-width', 'uqr'], node: 'any' },
 }

@@ -24,7 +24,6 @@ import {
   type ReaderOptions,
 } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
-import { runChecks } from './agent-check.js'
 import { findMemoryFile } from './service-state.js'
 import { failureText } from './failure-line.js'
 import {
@@ -99,6 +98,12 @@ export function define(command: Command, open: OpenSession): void {
       const trials = { session, program, nodeFile: nodeFileOf(tried) }
       return forTrials ? tryAlone(trials, options) : tryBeside(trials, live)
     })
+}
+
+/** Checks load a library for certificates, which an agent that installs files does not need. */
+async function runChecks(session: Session, plan: Plan, options: Options): Promise<void> {
+  const checks = await import('./agent-check.js')
+  await checks.runChecks(session, plan, options)
 }
 
 /** The name goes with the identity, because only the values that are sealed for that name are opened. */
