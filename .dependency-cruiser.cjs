@@ -42,16 +42,17 @@ const allowed = {
 
   'server/storage': { types: engine, npm: ['level', 'crc-32'], node: ['fs', 'os', 'path'] },
   'server/node': { types: ['server/storage', 'client/api', 'client/replica', 'client/library'], node: 'any',
-    npm: ['@grpc/grpc-js', 'pino', '@secretlint', '@prometheus-io/lezer-promql', '@opentelemetry'] },
+    npm: ['@grpc/grpc-js', 'ajv', 'pino', '@secretlint', '@prometheus-io/lezer-promql', '@opentelemetry'] },
   // protobufjs is only for what reflection says (src/server/api/grpc/reflection.ts).
   'server/api': { node: 'any',
-    npm: ['@grpc', 'grpc-health-check', 'protobufjs', 'ajv', 'fastify', 'pino', 'prom-client'] },
+    npm: ['@grpc', 'grpc-health-check', 'protobufjs', 'ajv', 'fastify', 'cookie', 'pino', 'prom-client'] },
   'server/start': { npm: ['pino'], node: 'any' },
 
   ...Object.fromEntries(tasks.map((folder) => [folder, { node: 'any' }])),
   'tasks/provisioning': { npm: ['@peculiar/x509', 'reflect-metadata'], node: 'any' },
 
-  daemons: { npm: ['fastify', 'prom-client', 'ajv', '@modelcontextprotocol/server', '@prometheus-io/lezer-promql'], node: 'any' },
+  daemons: { npm: ['fastify', '@fastify/cors', 'prom-client', 'ajv', 'asn1js', '@modelcontextprotocol/server',
+    '@prometheus-io/lezer-promql'], node: 'any' },
   web: { types: ['server', 'daemons'], npm: ['preact', 'uplot', '@noble/hashes'] },
   cli: { npm: ['commander', 'yaml', 'string-width', 'uqr'], node: 'any' },
 }
