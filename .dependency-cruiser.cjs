@@ -15,7 +15,7 @@ const tasks = folders.filter((folder) => folder.startsWith('tasks/'))
 
 // prettier-ignore
 const allowed = {
-  base: { npm: ['fastest-levenshtein', 'undici', 'yaml'],
+  base: { npm: ['@exodus/bytes', 'fastest-levenshtein', 'p-map', 'undici', 'yaml'],
     node: ['crypto', 'diagnostics_channel', 'fs', 'inspector', 'net', 'os', 'path', 'perf_hooks', 'timers', 'tls', 'v8'] },
 
   'core/signing': { npm: ['sodium-native', '@noble/curves', '@noble/hashes', 'bcrypt-pbkdf'],
@@ -29,7 +29,7 @@ const allowed = {
   'domain/rollouts': { types: machine },
   'domain/incidents': { types: machine },
   'domain/formats': { types: [...machine, 'domain/queries'], node: ['fs', 'path', 'zlib'],
-    npm: ['semver', 'yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse'] },
+    npm: ['semver', 'yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse', '@exodus/bytes'] },
   'domain/wording/review': { types: engine, npm: ['diff'] },
 
   wire: { types: [...engine, 'core/approval', 'core/audit'], npm: ['protobufjs'] },
@@ -83,7 +83,7 @@ const inner = Object.entries({
 
 const innerDoors = [
   // Our own readers share these. In the client's index, they would be exports of the package for good.
-  '^src/client/api/(delivery|joined-folder|proofs|read-token)\\.ts$',
+  '^src/client/api/(delivery|joined-folder|open-proofs|proofs|read-token)\\.ts$',
   '^src/client/api/secrets/(sealed-mark|secret-opener)\\.ts$',
   // Every command reads the learned nodes. Through the index it would load all that a reader needs.
   '^src/client/api/follow/kept-nodes\\.ts$',

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
+import { doubledDelayMs, jitteredMs } from './doubled-delay.js'
 
 interface BackoffOptions {
   readonly minMs: number
@@ -19,11 +20,10 @@ export class Backoff {
   }
 
   nextMs(): number {
-    const { minMs, maxMs, random, perRound = 1 } = this.#options
+    const { random, perRound = 1 } = this.#options
     const round = Math.floor(this.#attempts / Math.max(1, perRound))
     this.#attempts += 1
-    const ceiling = Math.min(maxMs, minMs * 2 ** Math.min(round, 30))
-    return ceiling * (0.5 + random() / 2)
+    return jitteredMs(doubledDelayMs(this.#options, round), random())
   }
 
   reset(): void {

@@ -2,6 +2,8 @@
  * Decodes text files from people and their tools as an editor would show them. It drops byte order marks, accepts
  * UTF-16 (which PowerShell's `>` writes), and normalizes line ends to a line feed.
  */
+import { getBOMEncoding, legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
+
 export type DecodedText =
   | { readonly kind: 'ok'; readonly text: string }
   /** `why` completes a sentence that starts with the file's name. */
@@ -12,17 +14,22 @@ export function decodeText(
   bytes: Uint8Array,
   { keepsLineEnds = false }: { readonly keepsLineEnds?: boolean } = {},
 ): DecodedText {
-  const encoding = detectEncoding(bytes)
-  let text: string
-  try {
-    // The decoder drops the byte order mark.
-    text = new TextDecoder(encoding, { fatal: true }).decode(bytes)
-  } catch {
-    const why = `is not ${encoding === 'utf-8' ? 'UTF-8' : 'UTF-16'} text. Save it as UTF-8`
-    return { kind: 'refused', why }
+  const text = legacyHookDecode(bytes)
+  if (text.includes('\ufffd') && hasInvalidBytes(bytes)) {
+    const encoding = getBOMEncoding(bytes)?.startsWith('utf-16') === true ? 'UTF-16' : 'UTF-8'
+    return { kind: 'refused', why: `is not ${encoding} text. Save it as UTF-8` }
   }
   if (text.includes('\0')) return { kind: 'refused', why: 'is not text: it contains NUL bytes' }
   return { kind: 'ok', text: keepsLineEnds ? text : text.replace(/\r\n?/g, '\n') }
+}
+
+/**
+ * The decoder puts U+FFFD in place of invalid bytes, but a valid text may have that character too (EF BF BD in UTF-8,
+ * FF FD in UTF-16). So each of those is first turned into U+FFFC, which makes no byte valid or invalid.
+ */
+function hasInvalidBytes(bytes: Uint8Array): boolean {
+  const without = bytes.map((byte) => (byte === 0xbd || byte === 0xfd ? byte - 1 : byte))
+  return legacyHookDecode(without).includes('\ufffd')
 }
 
 /**
@@ -53,10 +60,10 @@ export function withoutLastBreak(text: string): string {
 
 /** Streams the lines of a large file. Throws TypeError if it is not text. */
 export async function* streamLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
-  let decoder: TextDecoder | undefined
+  let decoder: InstanceType<typeof TextDecoder> | undefined
   let rest = ''
   for await (const chunk of chunks) {
-    decoder ??= new TextDecoder(detectEncoding(chunk), { fatal: true })
+    decoder ??= new TextDecoder(getBOMEncoding(chunk) ?? 'utf-8', { fatal: true })
     const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n')
     rest = lines.pop() ?? ''
     for (const line of lines) yield withoutReturn(line)
@@ -66,32 +73,3 @@ export async function* streamLines(chunks: AsyncIterable<Uint8Array>): AsyncGene
 }
 
 const withoutReturn = (line: string): string => (line.endsWith('\r') ? line.slice(0, -1) : line)
-
-/**
- * Normalizes an option or a name that was pasted from a page or typed on another keyboard. Non-breaking spaces and
- * full-width signs (`：`, `，`, `％`) become the usual ones. Do not use it for values.
- */
-export function normalizeSigns(text: string): string {
-  return text.normalize('NFKC').replaceAll('、', ',').replace(/\s+/g, ' ').trim()
-}
-
-/** Splits a list like `a, b`. A trailing comma is allowed. */
-export function splitList(text: string): readonly string[] {
-  return normalizeSigns(text)
-    .split(',')
-    .map((word) => word.trim())
-    .filter((word) => word !== '')
-}
-
-export function detectEncoding([first, second]: Uint8Array): string {
-  if (first === 0xff && second === 0xfe) return 'utf-16le'
-  if (first === 0xfe && second === 0xff) return 'utf-16be'
-  return 'utf-8'
-}
-
-/** Returns the longest text with which all of them begin. */
-export function commonStart(texts: readonly string[]): string {
-  let start = texts[0] ?? ''
-  for (const text of texts) while (!text.startsWith(start)) start = start.slice(0, -1)
-  return start
-}

@@ -1,4 +1,4 @@
-import { normalizeSigns } from './text.js'
+import { normalizeSigns } from './typed-text.js'
 import { usage } from './failures.js'
 
 /** Formats a time for people, in UTC and to the second. */

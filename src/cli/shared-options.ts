@@ -1,7 +1,7 @@
 /** The options that every command accepts, before or after its name. */
 import { Option, type Command } from 'commander'
 import type { Label, Reader, Stage } from '../core/approval/index.js'
-import { splitList, normalizeSigns } from '../base/text.js'
+import { splitList, normalizeSigns } from '../base/typed-text.js'
 import { usage } from '../base/failures.js'
 import { parseDurationText } from '../base/time-text.js'
 import { RenamedOption } from './renamed-option.js'

@@ -1,12 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
-import {
-  decodeText,
-  jsonBytes,
-  streamLines,
-  splitList,
-  decodeLeniently,
-} from '../../src/base/text.js'
+import { decodeText, jsonBytes, streamLines, decodeLeniently } from '../../src/base/text.js'
+import { splitList } from '../../src/base/typed-text.js'
 import { savedForms } from '../support/saved-forms.js'
 import '../support/property-seed.js'
 
@@ -37,6 +32,36 @@ await t.test('what is no text is refused with the reason', (t) => {
   t.match(decodeText(Buffer.from('na\xefve', 'latin1')), { why: /not UTF-8 text/ })
   t.match(decodeText(Buffer.from([0xff, 0xfe, 0x61])), { why: /not UTF-16 text/ })
   t.match(decodeText(Buffer.from('a\0b')), { why: /not text/ })
+  t.end()
+})
+
+await t.test('a replacement character is text, unless invalid bytes gave it', (t) => {
+  for (const [name, save] of Object.entries(savedForms))
+    t.same(decodeText(save('½ \ufffd ý\n')), { kind: 'ok', text: '½ \ufffd ý\n' }, name)
+  const marks = { 'utf-8': [0x61], 'utf-16le': [0xff, 0xfe], 'utf-16be': [0xfe, 0xff] }
+  const piece = fc.constantFrom(
+    [0xef, 0xbf, 0xbd],
+    [0xff, 0xfd],
+    [0xfd, 0xff],
+    ...[0x61, 0xbc, 0xbd, 0xc2, 0xd8, 0xdc, 0xef, 0xfd].map((byte) => [byte]),
+  )
+  fc.assert(
+    fc.property(
+      fc.constantFrom(...Object.entries(marks)),
+      fc.array(piece, { maxLength: 4 }),
+      ([encoding, start], pieces) => {
+        const bytes = Uint8Array.from([start, ...pieces].flat())
+        const decoded = decodeText(bytes)
+        try {
+          const text = new TextDecoder(encoding, { fatal: true }).decode(bytes)
+          return decoded.kind === 'ok' && decoded.text === text
+        } catch {
+          return decoded.kind === 'refused'
+        }
+      },
+    ),
+    { numRuns: 5000 },
+  )
   t.end()
 })
 

@@ -1,7 +1,7 @@
 /** Prompts for the `init` settings that options did not give. Writes nothing. */
 import { readdir } from 'node:fs/promises'
 import { CountersignError } from '../../base/errors.js'
-import { splitList, normalizeSigns } from '../../base/text.js'
+import { splitList, normalizeSigns } from '../../base/typed-text.js'
 import { badInput, cancelled } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'

@@ -2,7 +2,7 @@
 import { isId } from '../../core/approval/index.js'
 import { messageOf } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
-import { splitList } from '../../base/text.js'
+import { splitList } from '../../base/typed-text.js'
 import { counted } from '../../base/wording.js'
 import {
   accountsOf,

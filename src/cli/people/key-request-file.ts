@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import { isId, type KeyUse } from '../../core/approval/index.js'
-import { splitList } from '../../base/text.js'
+import { splitList } from '../../base/typed-text.js'
 import type { ClusterDirectory } from '../../client/api/index.js'
 import {
   copyKeyDescription,

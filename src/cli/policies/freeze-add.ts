@@ -10,7 +10,7 @@ import {
   type RuleKind,
 } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { splitList } from '../../base/text.js'
+import { splitList } from '../../base/typed-text.js'
 import { readPolicies } from '../../client/changes/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import { notSecretTextOption, ticketOption, type TextOptions } from '../shared-options.js'

@@ -1,7 +1,7 @@
 import type { Path } from '../../core/approval/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import type { ClaimedWrite } from './old-values.js'
-import { Proofs } from './proofs.js'
+import { openProofs } from './open-proofs.js'
 import type { TrustOptions } from './types.js'
 
 /**
@@ -14,7 +14,7 @@ export type WriteCheck = (
 ) => readonly Path[]
 
 export function createWriteCheck(trust: TrustOptions): WriteCheck {
-  const proofs = new Proofs(trust)
+  const proofs = openProofs(trust)
   return (receipt, writes) => {
     const proven = receipt === null ? null : proofs.open(receipt)
     return writes.flatMap((write) => {

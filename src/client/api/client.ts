@@ -29,7 +29,7 @@ import { Connections } from './connections.js'
 import { inflateSet } from './inflate.js'
 import { LeaderSearch, LeaderProbe } from './leader.js'
 import { withPrefetch } from './prefetched.js'
-import { Proofs } from './proofs.js'
+import { openProofs } from './open-proofs.js'
 import { ProvenReads, type PlainReads, type ReadFrom } from './proven-reads.js'
 import { messageLifeMs, SigningTime } from './signing-time.js'
 import { ReroutingSubmitStream } from './submit-stream.js'
@@ -85,7 +85,7 @@ export function openClient(options: ConnectOptions): OpenedClient {
     throw new CountersignError('INPUT_INVALID', 'At least one address of a node is needed.')
   }
   for (const address of addresses) splitAddress(address)
-  const proofs = options.trust === undefined ? null : new Proofs(options.trust)
+  const proofs = options.trust === undefined ? null : openProofs(options.trust)
   const { deadlineMs = defaults.deadlineMs, tracing, addressesNow = () => addresses } = options
   const closing = new AbortController()
   // Every watch and every wait listens to this signal, and Node.js warns above ten listeners.

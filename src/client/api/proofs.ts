@@ -2,8 +2,7 @@
 import { genesisDocuments } from '../../core/approval/genesis.js'
 import { isRestoreName, restoreNameForm } from '../../core/approval/recovery.js'
 import type { Op, Path, ProposeBody } from '../../core/approval/types.js'
-import { parseTrustPolicy } from '../../core/audit/checkpoint/trust-policy.js'
-import { jsonBytes } from '../../base/text.js'
+import { decodeTrustPolicy } from '../../core/audit/checkpoint/trust-policy.js'
 import { CountersignError } from '../../base/errors.js'
 import type { EntryView } from '../../domain/queries/views.js'
 import type { WrittenPath } from '../../core/state-machine/events.js'
@@ -80,14 +79,13 @@ export class Proofs {
       const message = `\`trust.restores\` must be a list of names, each of ${restoreNameForm}.`
       throw new CountersignError('INPUT_INVALID', message)
     }
-    const decodedGenesis =
-      genesis === undefined ? null : decodeKnownGenesis(jsonBytes(toBytes(genesis)))
+    const decodedGenesis = genesis === undefined ? null : decodeKnownGenesis(toBytes(genesis))
     if (decodedGenesis?.kind === 'refused')
       throw CountersignError.fromRefusal(decodedGenesis.refusal)
     this.#genesisValues =
       decodedGenesis === null ? null : new Map(genesisDocuments(decodedGenesis.genesis))
     if (policy !== undefined) {
-      const parsed = parseTrustPolicy(toBytes(policy))
+      const parsed = decodeTrustPolicy(toBytes(policy))
       if (parsed.kind === 'refused') {
         throw new CountersignError(
           'TRUST_POLICY_INVALID',
@@ -316,6 +314,6 @@ function same(one: object, other: object): boolean {
   return canonicalText(asJson(one)) === canonicalText(asJson(other))
 }
 
-function toBytes(file: Uint8Array | string): Uint8Array {
+export function toBytes(file: Uint8Array | string): Uint8Array {
   return typeof file === 'string' ? new TextEncoder().encode(file) : file
 }

@@ -16,7 +16,8 @@ import type { Activation } from '../../core/state-machine/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { valueOf, type CountersignClient, type TrustOptions } from '../api/index.js'
-import { Proofs, type ProvenWrites } from '../api/proofs.js'
+import { openProofs } from '../api/open-proofs.js'
+import type { Proofs, ProvenWrites } from '../api/proofs.js'
 import type { PastWrite } from './decision/questions.js'
 import { heldChangesMax, lookUpMsMax } from './limits.js'
 
@@ -47,7 +48,7 @@ export function ledgerOf({ client, trust, reader, signal }: LedgerOptions): Ledg
   const how = { local: true, deadlineMs: lookUpMsMax, signal }
   let proofs: Proofs | undefined
   async function open(changeId: string): Promise<readonly [ProvenWrites, Receipt | undefined]> {
-    proofs ??= new Proofs(trust)
+    proofs ??= openProofs(trust)
     const file = await client.receipt(changeId, { ...how, level: proofs.level })
     return [proofs.open(file), receiptIn(file)]
   }

@@ -13,7 +13,8 @@ export {
   type SeenCosignature,
   type Verdict,
 } from './checkpoint/check-proof.js'
-export { displayName, parseTrustPolicy, type TrustPolicy } from './checkpoint/trust-policy.js'
+export { parseTrustPolicy } from './checkpoint/policy-file.js'
+export { displayName, type TrustPolicy } from './checkpoint/trust-policy.js'
 export { renderTrustPolicy } from './checkpoint/render-policy.js'
 export {
   checkGrowth,

@@ -11,7 +11,7 @@ import { asJson, type Json, type JsonObject } from '../signing/json.js'
 import { malformed, parsed, type Parsed } from '../signing/parsed.js'
 import { leafBytesMax } from './limits.js'
 import { hashBytes } from './merkle/hash.js'
-import { commonStart } from '../../base/text.js'
+import { commonStart } from '../../base/common-start.js'
 
 export const leafTypes = [
   'log_start',

@@ -1,7 +1,8 @@
 /**
  * A verified copy of the configuration that follows its upstreams. The edge and the admission webhook are built on it.
  */
-import { Proofs, unproven } from '../../client/api/proofs.js'
+import { openProofs } from '../../client/api/open-proofs.js'
+import { unproven } from '../../client/api/proofs.js'
 import path from 'node:path'
 import { decodeGenesis } from '../../core/approval/index.js'
 import { parseTrustPolicy } from '../../core/audit/index.js'
@@ -163,7 +164,7 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
       client,
       follower,
       async fetchReceipt(changeId, signal) {
-        const proofs = new Proofs(clientTrust)
+        const proofs = openProofs(clientTrust)
         const file = await client.receipt(changeId, { local: true, level: proofs.level, signal })
         if (proofs.open(file).changeId === changeId) return file
         throw unproven('it sent the receipt of another change')

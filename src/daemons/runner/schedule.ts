@@ -1,4 +1,5 @@
 /** Decides which of the due jobs runs next, and when. */
+import { doubledDelayMs } from '../../base/doubled-delay.js'
 import { troubledTrialsMax, type DueTrial, type TriedRevision } from '../../wire/index.js'
 
 /** Time for which a replica tries one author's changes without a pause. Exceeded: they get a quarter of the time. See docs/reference/limits.md#trials. */
@@ -7,7 +8,7 @@ const restFactor = 4
 /** Even a job that is cut short starts processes. */
 const chargedMsMin = 1000
 const retryMsMax = 300_000
-const inconclusiveMs = { first: 15_000, most: 6 * 60 * 60 * 1000 }
+const inconclusiveMs = { minMs: 15_000, maxMs: 6 * 60 * 60 * 1000 }
 const rememberedMax = 2000
 
 interface Tried extends TriedRevision {
@@ -121,14 +122,14 @@ export class Schedule {
   #notBeforeMs(job: Job): number {
     const restedAtMs = this.#restedAtMs.get(this.#accountOf(job)) ?? 0
     const allowedAtMs = this.#pace.isRationed ? restedAtMs - (restFactor - 1) * busyMsMax : 0
-    const troubleMs = { first: this.#pace.retryMs, most: retryMsMax }
+    const troubleMs = { minMs: this.#pace.retryMs, maxMs: retryMsMax }
     const tried = this.#tried.get(job.changeId)
     if (tried === undefined) return allowedAtMs
     const { endedAtMs, troubles, repeats } = tried
     return Math.max(
       allowedAtMs,
-      troubles > 0 ? endedAtMs + doubled(troubleMs, troubles - 1) : 0,
-      job.reason === 'inconclusive' ? endedAtMs + doubled(inconclusiveMs, repeats) : 0,
+      troubles > 0 ? endedAtMs + doubledDelayMs(troubleMs, troubles - 1) : 0,
+      job.reason === 'inconclusive' ? endedAtMs + doubledDelayMs(inconclusiveMs, repeats) : 0,
     )
   }
 
@@ -138,8 +139,4 @@ export class Schedule {
       return isRequired ? 'required repeats' : 'other repeats'
     return isEmergency ? `emergencies of ${author}` : author
   }
-}
-
-function doubled({ first, most }: typeof inconclusiveMs, times: number): number {
-  return Math.min(first * 2 ** times, most)
 }

@@ -3,7 +3,7 @@
  * binds other people. Always show a parsed time with its zone ({@link momentText}).
  */
 import type { CountersignError } from '../../base/errors.js'
-import { normalizeSigns } from '../../base/text.js'
+import { normalizeSigns } from '../../base/typed-text.js'
 import { badInput } from '../../base/failures.js'
 import { parseTime } from '../../base/time-text.js'
 

@@ -6,6 +6,7 @@
  * A contradiction raises an alarm (LOG_CONTRADICTED) and leaves a file with both checkpoints. An unreachable log is not
  * an alarm, nor is a checkpoint that the policy does not accept.
  */
+import { doubledDelayMs } from '../../base/doubled-delay.js'
 import {
   hashIn,
   shortOrigin,
@@ -89,7 +90,7 @@ async function currentCheckpoint(options: FollowOptions): Promise<SignedCheckpoi
         found: `the log has shrunk from ${sizeOf(newest)} to ${sizeOf(seen)} entries`,
       })
     }
-    await wait(backoffMs * 2 ** (attempt - 1), signal)
+    await wait(doubledDelayMs({ minMs: backoffMs }, attempt - 1), signal)
   }
 }
 

@@ -3,6 +3,7 @@
  * that is down, slow or failing proves nothing about the log's content, so after a few attempts the result is
  * LOG_UNAVAILABLE, never an alarm.
  */
+import { doubledDelayMs } from '../../base/doubled-delay.js'
 import {
   bundleBytesMax,
   decodeBundle,
@@ -176,7 +177,7 @@ export class LogClient {
         const failure = failureOf(where, thrown)
         const isOverdue = isImpatient && isTimeout(thrown)
         if (attempt === attemptsMax || isOverdue || !isRetryable(thrown)) throw failure
-        await wait(backoffMs * 2 ** (attempt - 1), signal)
+        await wait(doubledDelayMs({ minMs: backoffMs }, attempt - 1), signal)
       }
     }
   }

@@ -1,4 +1,4 @@
-import { commonStart } from '../../base/text.js'
+import { commonStart } from '../../base/common-start.js'
 
 export const foldersMax = 3
 

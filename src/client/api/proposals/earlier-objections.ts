@@ -1,6 +1,6 @@
 import { isOpen, type Hex16, type Path, type ProposeBody } from '../../../core/approval/index.js'
 import { ignoring } from '../../../base/failures.js'
-import { pushAll } from '../../../base/lists.js'
+import { mapInGroups } from '../../../base/map-in-groups.js'
 import { shortId } from '../../../base/short-id.js'
 import type { ChangeView } from '../../../domain/queries/index.js'
 import { approvedBy, deploymentAt, shortDigest } from '../../../domain/deployments/index.js'
@@ -45,15 +45,15 @@ export async function earlierObjections(
     return key === null ? [] : [{ path, name: `${shortDigest(key.digest)} for ${key.target}` }]
   })
   const reasons = new Reasons(source, body.clusterId, read)
-  const found: Objection[] = []
-  for (let from = 0; from < wanted.length; from += pathsAtOnce) {
-    const some = wanted.slice(from, from + pathsAtOnce).map(async ({ path, name }) => {
+  const found = await mapInGroups(
+    wanted,
+    async ({ path, name }) => {
       const objections = await objectionsAt({ source, reasons }, path, body, read)
       return objections.map((each) => ({ ...each, text: `${name}: ${each.text}` }))
-    })
-    pushAll(found, (await Promise.all(some)).flat())
-  }
-  return found
+    },
+    pathsAtOnce,
+  )
+  return found.flat()
 }
 
 async function objectionsAt(

@@ -11,7 +11,7 @@ import {
 import { definedFields } from '../../../base/defined-fields.js'
 import { CountersignError } from '../../../base/errors.js'
 import { badInput, usage } from '../../../base/failures.js'
-import { splitList } from '../../../base/text.js'
+import { splitList } from '../../../base/typed-text.js'
 import {
   readFlagAt,
   refusalOfSecrets,

@@ -8,7 +8,7 @@
 import { caches } from '../../../base/caches.js'
 import { aside } from '../../../base/pacing.js'
 import { mapInSteps } from '../../../base/steps.js'
-import { commonStart } from '../../../base/text.js'
+import { commonStart } from '../../../base/common-start.js'
 import { sha256OfText } from '../../signing/hash.js'
 import type { Json } from '../../signing/json.js'
 import { predates } from '../bodies/features.js'

@@ -7,7 +7,6 @@
  */
 import { isRestoreName, restoreNameForm } from '../../approval/recovery.js'
 import { definedFields } from '../../../base/defined-fields.js'
-import { textBytes } from '../../../base/text.js'
 import { toHex, decodeUtf8 } from '../../signing/base64.js'
 import { decodeVerifierKey, noteKeyTypes, type VerifierKey } from '../../signing/note.js'
 import { malformed, parsed, type Malformed, type Parsed } from '../../signing/parsed.js'
@@ -51,9 +50,8 @@ const noQuorum = 'none'
 const logTypes: readonly number[] = [noteKeyTypes.ed25519, noteKeyTypes.mlDsa44]
 const witnessTypes: readonly number[] = [noteKeyTypes.cosignature, noteKeyTypes.mlDsa44]
 
-export function parseTrustPolicy(file: Uint8Array): Parsed<TrustPolicy> {
-  if (file.length > policyBytesMax) return malformed('the policy is larger than 1 MiB')
-  const bytes = textBytes(file)
+export function decodeTrustPolicy(bytes: Uint8Array): Parsed<TrustPolicy> {
+  if (bytes.length > policyBytesMax) return malformed('the policy is larger than 1 MiB')
   if (!bytes.every(isAllowed)) return malformed('the policy has a control character')
   const reader = new PolicyReader()
   const lines = Buffer.from(bytes).toString('latin1').split('\n')

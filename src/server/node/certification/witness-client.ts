@@ -4,6 +4,7 @@
  * The client never works around it by submitting something that fits.
  */
 import type { Logger } from 'pino'
+import { doubledDelayMs } from '../../../base/doubled-delay.js'
 import {
   cosignatureVerifier,
   parseCheckpoint,
@@ -28,8 +29,7 @@ import type { WitnessLink } from './witness-link.js'
 
 /** A cosignature states the largest tree at its time, and policies may require one under five minutes old. */
 const renewAfterMs = 4 * 60_000
-const firstPauseMs = 1000
-const longestPauseMs = 60_000
+const pauseMs = { minMs: 1000, maxMs: 60_000 }
 /** The most attempts in a row while other nodes keep submitting other sizes first. Then this node backs off. */
 const attemptsMax = 4
 
@@ -69,7 +69,7 @@ export class WitnessClient {
   #seenSize = 0n
   #problem: string | null = null
   #alarm: WitnessAlarm | null = null
-  #pauseMs = firstPauseMs
+  #pauses = 0
   #pausedUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(options: WitnessClientOptions) {
@@ -177,7 +177,7 @@ export class WitnessClient {
         if (this.#problem !== null)
           log.info({ witness: link.key.name }, 'the witness cosigns again')
         this.#problem = null
-        this.#pauseMs = firstPauseMs
+        this.#pauses = 0
         this.#last = {
           size: checkpoint.size,
           atMs: clock.monotonicMs(),
@@ -264,8 +264,7 @@ export class WitnessClient {
     if (this.#problem !== why)
       log.warn({ witness: link.key.name, why }, 'a witness does not cosign')
     this.#problem = why
-    this.#pausedUntilMs = clock.monotonicMs() + this.#pauseMs
-    this.#pauseMs = Math.min(longestPauseMs, this.#pauseMs * 2)
+    this.#pausedUntilMs = clock.monotonicMs() + doubledDelayMs(pauseMs, this.#pauses++)
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Logger } from 'pino'
+import { doubledDelayMs, jitteredMs } from '../../../base/doubled-delay.js'
 import { causeMessageOf } from '../../../base/errors.js'
 import { minOf } from '../../../base/lists.js'
 import type { Clock, Random, WebhookFacts } from '../ports/index.js'
@@ -187,8 +188,8 @@ export class Delivery {
   }
 
   #restAfter(attempts: number): number {
-    const ceiling = Math.min(retryMsMax, retryMsMin * 2 ** Math.min(attempts, 20))
-    return ceiling / 2 + (this.#options.random.next() * ceiling) / 2
+    const ms = doubledDelayMs({ minMs: retryMsMin, maxMs: retryMsMax }, attempts)
+    return jitteredMs(ms, this.#options.random.next())
   }
 
   #recordResult(problem: unknown): void {

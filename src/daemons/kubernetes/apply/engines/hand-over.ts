@@ -1,4 +1,5 @@
 /** Writes a release where the team's deployment engine takes it from, and runs the plan's command. */
+import { doubledDelayMs } from '../../../../base/doubled-delay.js'
 import { isHook } from '../../../../domain/kubernetes/index.js'
 import type { JsonObject } from '../../../../core/signing/index.js'
 import { runCommand } from '../../../run-command.js'
@@ -38,7 +39,7 @@ export interface HandOverOptions extends HelmOptions, OfferOptions {
 }
 
 /** Each attempt of Helm adds to its history, so attempts become rare. */
-const retryMs = { first: 500, most: 300_000 }
+const retryMs = { minMs: 500, maxMs: 300_000 }
 
 /** A bad release may name objects that the agent can never read. They must not hold up its rollback. */
 const neverReadable = /no matches for kind|\(Forbidden\)|does not match the namespace/
@@ -157,7 +158,7 @@ export class HandOver {
 
   async #fail(text: string, failure: string): Promise<Undelivered> {
     const result = { why: `the reload command ${failure}`, goesOn: true }
-    const pauseMs = Math.min(retryMs.first * 2 ** this.#failures++, retryMs.most)
+    const pauseMs = doubledDelayMs(retryMs, this.#failures++)
     this.#last = { text, result, until: performance.now() + pauseMs }
     // A Helm that has only given up waiting has refused nothing.
     const mayHaveWaited = this.#helm !== undefined || mayRunHelm(this.#plan)

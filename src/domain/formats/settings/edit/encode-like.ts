@@ -1,15 +1,14 @@
 /** Turns an edited text into bytes, with the encoding, the byte order mark and the line ends of the original. */
-import { detectEncoding } from '../../../../base/text.js'
+import { getBOMEncoding, legacyHookDecode } from '@exodus/bytes/encoding-lite.js'
 import { match } from './match.js'
 
 export function encodeLike(original: Uint8Array, edited: string): Uint8Array {
-  const encoding = detectEncoding(original)
-  const old = new TextDecoder(encoding, { ignoreBOM: true }).decode(original)
-  const mark = old.startsWith('\ufeff') ? '\ufeff' : ''
-  const text = mark + withLineEnds(old.slice(mark.length), edited)
-  if (encoding === 'utf-8') return new TextEncoder().encode(text)
-  const bytes = Buffer.from(text, 'utf16le')
-  return new Uint8Array(encoding === 'utf-16be' ? bytes.swap16() : bytes)
+  const marked = getBOMEncoding(original)
+  const text = withLineEnds(legacyHookDecode(original), edited)
+  if (marked === null) return new TextEncoder().encode(text)
+  if (marked === 'utf-8') return new TextEncoder().encode(`\ufeff${text}`)
+  const bytes = Buffer.from(`\ufeff${text}`, 'utf16le')
+  return new Uint8Array(marked === 'utf-16be' ? bytes.swap16() : bytes)
 }
 
 /** Where a file mixes line ends, each line keeps its own, and a new line gets that of the line before it. */

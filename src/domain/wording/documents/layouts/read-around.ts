@@ -19,7 +19,7 @@ import {
   stepsTo,
   type Layouts,
 } from '../../../../core/approval/layouts/place.js'
-import { commonStart } from '../../../../base/text.js'
+import { commonStart } from '../../../../base/common-start.js'
 import type { Json } from '../../../../core/signing/index.js'
 import type { EntryContent } from '../../../../core/state-machine/index.js'
 import type { DocumentEdit } from '../describe.js'
