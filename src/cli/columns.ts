@@ -1,4 +1,4 @@
-/** Text in columns. Separate from terminal-text.ts, which every command loads, because string-width loads slowly. */
+/** Text in columns. */
 import { maxOf } from '../base/lists.js'
 import stringWidth from './string-width.cjs'
 

@@ -1,4 +1,5 @@
 import path from 'node:path'
+import { styleText } from 'node:util'
 import type { CliEnvironment, TextSink } from './environment.js'
 
 export { escapeLine, escapeLines, escapeSentence } from '../domain/wording/review/index.js'
@@ -32,17 +33,17 @@ export const plainStyle: Style = {
 }
 
 const coloured: Style = {
-  bold: wrap(1, 22),
-  dim: wrap(2, 22),
-  red: wrap(31, 39),
-  green: wrap(32, 39),
-  yellow: wrap(33, 39),
-  cyan: wrap(36, 39),
+  bold: styled('bold'),
+  dim: styled('dim'),
+  red: styled('red'),
+  green: styled('green'),
+  yellow: styled('yellow'),
+  cyan: styled('cyan'),
 }
 
-/** SGR codes of ECMA-48. */
-function wrap(open: number, close: number): (text: string) => string {
-  return (text) => `\u001b[${open}m${text}\u001b[${close}m`
+/** `styleFor` has decided for the sink. Node would ask the process's own stdout. */
+function styled(format: keyof Style): (text: string) => string {
+  return (text) => styleText(format, text, { validateStream: false })
 }
 
 function same(text: string): string {
