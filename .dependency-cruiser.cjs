@@ -15,7 +15,7 @@ const tasks = folders.filter((folder) => folder.startsWith('tasks/'))
 
 // prettier-ignore
 const allowed = {
-  base: { npm: ['@exodus/bytes', 'fastest-levenshtein', 'p-map', 'undici', 'yaml'],
+  base: { npm: ['@exodus/bytes', 'fastest-levenshtein', 'p-map', 'pretty-ms', 'undici', 'yaml'],
     node: ['crypto', 'diagnostics_channel', 'fs', 'inspector', 'net', 'os', 'path', 'perf_hooks', 'timers', 'tls', 'v8'] },
 
   'core/signing': { npm: ['sodium-native', '@noble/curves', '@noble/hashes', 'bcrypt-pbkdf'],
@@ -29,7 +29,7 @@ const allowed = {
   'domain/rollouts': { types: machine },
   'domain/incidents': { types: machine },
   'domain/formats': { types: [...machine, 'domain/queries'], node: ['fs', 'path', 'zlib'],
-    npm: ['semver', 'yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse', '@exodus/bytes'] },
+    npm: ['semver', 'yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse', '@exodus/bytes', 'temporal-polyfill'] },
   'domain/wording/review': { types: engine, npm: ['diff'] },
 
   wire: { types: [...engine, 'core/approval', 'core/audit'], npm: ['protobufjs'] },

@@ -1,3 +1,4 @@
+import prettyMilliseconds from 'pretty-ms'
 import { normalizeSigns } from './typed-text.js'
 import { usage } from './failures.js'
 
@@ -32,22 +33,11 @@ export function lengthText(seconds: number): string {
 
 /** `['1h', '5s']` for 3605 seconds. */
 function splitIntoUnits(seconds: number): readonly string[] {
-  const parts: string[] = []
-  let rest = seconds
-  for (const [unit, size] of shownUnits) {
-    const count = Math.floor(rest / size)
-    rest -= count * size
-    if (count > 0) parts.push(`${count}${unit}`)
-  }
-  return parts
+  const ms = seconds * 1000
+  // A time that another person signed can be any number.
+  if (!Number.isFinite(ms) || ms < 1000) return []
+  return prettyMilliseconds(ms, { hideYear: true, secondsDecimalDigits: 0 }).split(' ')
 }
-
-const shownUnits = [
-  ['d', 86_400],
-  ['h', 3_600],
-  ['m', 60],
-  ['s', 1],
-] as const
 
 /** Parses a duration into milliseconds: `500ms`, `10s`, `8h30m`, `3d`, or words such as `2 hours 30 minutes`. */
 export function parseTime(text: string): number {

@@ -14,6 +14,8 @@ await t.test('a length has two units at most, and a signed duration has all', (t
     t.equal(lengthText(seconds), length)
     t.equal(parseDurationText(`${seconds} seconds`), signed)
   }
+  t.equal(parseDurationText('60 weeks'), '420d', 'a signed duration has no years')
+  t.same([NaN, Infinity].map(lengthText), ['', ''])
   t.throws(() => parseDurationText('1500ms'), { code: 'USAGE', message: /whole number/ })
   t.end()
 })

@@ -45,6 +45,7 @@ function notedIn(folder: string): Omit<Loaded, 'output'> {
   return { files: files.length, packages: new Set(packages) }
 }
 
+const ofDurations = ['parse-ms', 'pretty-ms']
 /** These are in the file, but run only for text that is not ASCII. */
 const ofWidths = ['ansi-regex', 'get-east-asian-width', 'string-width', 'strip-ansi']
 
@@ -56,7 +57,7 @@ await t.test('help, version and completion load the command line alone', async (
   ] as const) {
     const { output, files, packages } = await loadedBy(...line.split(' '))
     t.match(output, said)
-    t.same([...packages].sort(), ['commander', ...ofWidths].sort(), line)
+    t.same([...packages].sort(), ['commander', ...ofDurations, ...ofWidths].sort(), line)
     t.ok(files <= 8, `${line} loads ${files} files`)
   }
 })

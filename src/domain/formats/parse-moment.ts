@@ -2,6 +2,7 @@
  * Parses dates and times as people write them. Ambiguous input is refused with both readings, because a signed time
  * binds other people. Always show a parsed time with its zone ({@link momentText}).
  */
+import { Temporal } from 'temporal-polyfill'
 import type { CountersignError } from '../../base/errors.js'
 import { normalizeSigns } from '../../base/typed-text.js'
 import { badInput } from '../../base/failures.js'
@@ -73,7 +74,7 @@ function plainMoment(words: string, nowMs: number): number | undefined {
   if (!form.test(words)) return undefined
   const [year = 0, month = 0, day = 0] = words.slice(0, 10).split('-').map(Number)
   // Date.parse would turn 31 April into 1 May.
-  if (!isDate({ year, month, day })) throw noSuchDay(words)
+  existingDay({ year, month, day }, words)
   const ahead = /[+-]\d\d:\d\d$/.exec(words)?.[0]
   if (ahead !== undefined) parseOffset(words, ahead)
   const ms = Date.parse(words.replace(' ', 'T'))
@@ -84,9 +85,9 @@ function plainMoment(words: string, nowMs: number): number | undefined {
 export function momentText(ms: number, zone: string = localZone()): string {
   // A time that another person signed can be any number.
   if (!Number.isFinite(ms) || Math.abs(ms) > 8.64e15) return String(ms)
-  const clock = wallClockAt(ms, zone)
-  const utc = wallClockAt(ms, 'UTC')
-  const day = weekdayNames[weekdayOf(clock)]?.slice(0, 3) ?? ''
+  const clock = clockAt(ms, zone)
+  const utc = clockAt(ms, 'UTC')
+  const day = weekdayNames[clock.dayOfWeek - 1]?.slice(0, 3) ?? ''
   const here = `${day[0]?.toUpperCase() ?? ''}${day.slice(1)} ${dateText(clock)} ${timeOfDay(clock)}`
   if (zone === 'UTC') return `${here} UTC`
   const isSameDay = dateText(clock) === dateText(utc)
@@ -96,11 +97,9 @@ export function momentText(ms: number, zone: string = localZone()): string {
 function inZone(text: string, words: string, nowMs: number, otherwise: string): number {
   const { zone, rest } = zoneIn(text, words, otherwise)
   const { time, rest: date } = timeIn(text, rest)
-  const today = wallClockAt(nowMs, zone)
+  const today = clockAt(nowMs, zone).toPlainDateTime()
   const day = dayOf(text, date, { today, time, nowMs, zone })
-  if (!isDate(day)) throw noSuchDay(text)
-  const found = momentsOf({ ...day, ...time, second: 0 }, zone)
-  const [first, second] = found
+  const [first, second] = momentsOf(existingDay(day, text).toPlainDateTime(time), zone)
   if (first === undefined) {
     throw badInput(
       `"${text}" does not exist in ${zone}: the clocks are set forward then.`,
@@ -134,7 +133,7 @@ function zoneIn(
   )
 }
 
-type TimeOfDay = Pick<WallClock, 'hour' | 'minute'>
+type TimeOfDay = Pick<Temporal.PlainTime, 'hour' | 'minute'>
 
 function timeIn(text: string, words: string): { readonly time: TimeOfDay; readonly rest: string } {
   const found =
@@ -169,21 +168,21 @@ function timeIn(text: string, words: string): { readonly time: TimeOfDay; readon
 }
 
 interface DateContext {
-  readonly today: WallClock
+  readonly today: Temporal.PlainDateTime
   readonly time: TimeOfDay
   readonly nowMs: number
   readonly zone: string
 }
 
-type Day = Pick<WallClock, 'year' | 'month' | 'day'>
+type Day = Pick<Temporal.PlainDate, 'year' | 'month' | 'day'>
 
 function dayOf(text: string, words: string, context: DateContext): Day {
   const { today, time } = context
   const date = words.toLowerCase().replace(/^on /, '').replace(/,/g, '')
   const isPast = time.hour * 60 + time.minute <= today.hour * 60 + today.minute
-  if (date === '') return daysAfter(today, isPast ? 1 : 0)
+  if (date === '') return today.add({ days: isPast ? 1 : 0 })
   if (date === 'today') return today
-  if (date === 'tomorrow') return daysAfter(today, 1)
+  if (date === 'tomorrow') return today.add({ days: 1 })
   const iso = /^(\d{4})-(\d\d?)-(\d\d?)$/.exec(date)
   if (iso !== null) return { year: Number(iso[1]), month: Number(iso[2]), day: Number(iso[3]) }
   const dotted = /^(\d\d?)\.(\d\d?)\.(\d{4})$/.exec(date)
@@ -195,17 +194,22 @@ function dayOf(text: string, words: string, context: DateContext): Day {
   )
 }
 
-function weekday(text: string, date: string, isPast: boolean, today: WallClock): Day | undefined {
+function weekday(
+  text: string,
+  date: string,
+  isPast: boolean,
+  today: Temporal.PlainDateTime,
+): Day | undefined {
   const [, next, name = ''] = /^(next |this )?([a-z]{3,9})$/.exec(date) ?? []
   const wanted = weekdayNames.findIndex((each) => each === name || each.slice(0, 3) === name)
   if (wanted < 0) return undefined
-  const ahead = (wanted - weekdayOf(today) + 7) % 7
-  const day = daysAfter(today, ahead === 0 && isPast ? 7 : ahead)
+  const ahead = (wanted + 1 - today.dayOfWeek + 7) % 7
+  const day = today.add({ days: ahead === 0 && isPast ? 7 : ahead })
   if (next?.trim() !== 'next' && (ahead !== 0 || next === undefined)) return day
   const time = text.trim().split(' ').at(-1) ?? ''
   throw badInput(
     `"${text}": which ${name} is meant?`,
-    `Write ${dateText(day)} ${time} or ${dateText(daysAfter(day, 7))} ${time}.`,
+    `Write ${dateText(day)} ${time} or ${dateText(day.add({ weeks: 1 }))} ${time}.`,
   )
 }
 
@@ -220,7 +224,9 @@ function namedMonth(date: string, { today, time, nowMs, zone }: DateContext): Da
   const day = Number(before ?? after)
   if (year !== undefined) return { year: Number(year), month, day }
   const thisYear = { year: today.year, month, day }
-  const [at = nowMs] = momentsOf({ ...thisYear, ...time, second: 0 }, zone)
+  // Counted from the first of the month, because this year may lack a 29 February that the next has.
+  const clock = Temporal.PlainDateTime.from({ ...thisYear, ...time, day: 1 }).add({ days: day - 1 })
+  const [at = nowMs] = momentsOf(clock, zone)
   return at < nowMs ? { ...thisYear, year: today.year + 1 } : thisYear
 }
 
@@ -250,10 +256,15 @@ function notClear(text: string): CountersignError {
   )
 }
 
-const noSuchDay = (text: string): CountersignError =>
-  badInput(`"${text}": there is no such day.`, 'Check the date in a calendar.')
+function existingDay({ year, month, day }: Day, text: string): Temporal.PlainDate {
+  try {
+    return new Temporal.PlainDate(year, month, day)
+  } catch {
+    throw badInput(`"${text}": there is no such day.`, 'Check the date in a calendar.')
+  }
+}
 
-const weekdayNames = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday']
+const weekdayNames = ['monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday', 'sunday']
 const monthNames = [
   'january',
   'february',
@@ -268,14 +279,6 @@ const monthNames = [
   'november',
   'december',
 ]
-
-const weekdayOf = ({ year, month, day }: Day): number =>
-  new Date(Date.UTC(year, month - 1, day)).getUTCDay()
-
-function daysAfter({ year, month, day }: Day, days: number): Day {
-  const date = new Date(Date.UTC(year, month - 1, day + days))
-  return { year: date.getUTCFullYear(), month: date.getUTCMonth() + 1, day: date.getUTCDate() }
-}
 
 const twoDigits = (number: number): string => String(number).padStart(2, '0')
 const dateText = ({ year, month, day }: Day): string =>
@@ -325,9 +328,9 @@ export function offsetOfZone(zone: unknown): number | null {
   return others.length === 0 ? first : null
 }
 
-/** Returns how far the clocks of a place are ahead of UTC at a whole second. */
+/** Returns how far the clocks of a place are ahead of UTC. */
 export function offsetOfPlace(name: string, ms: number): number {
-  return utcOf(wallClockAt(ms, name)) - ms
+  return clockAt(ms, name).offsetNanoseconds / 1e6
 }
 
 export function offsetText(ms: number): string {
@@ -335,63 +338,20 @@ export function offsetText(ms: number): string {
   return `${ms < 0 ? '-' : '+'}${timeOfDay({ hour: Math.floor(minutes / 60), minute: minutes % 60 })}`
 }
 
-interface WallClock {
-  readonly year: number
-  /** 1 is January. */
-  readonly month: number
-  readonly day: number
-  readonly hour: number
-  readonly minute: number
-  readonly second: number
+export function clockAt(ms: number, zone: string): Temporal.ZonedDateTime {
+  return Temporal.Instant.fromEpochMilliseconds(Math.trunc(ms)).toZonedDateTimeISO(zoneIdOf(zone))
 }
 
-/** A format takes far longer to create than to use. */
-const formats = new Map<string, Intl.DateTimeFormat>()
-
-function wallClockAt(ms: number, zone: string): WallClock {
-  const format =
-    formats.get(zone) ??
-    new Intl.DateTimeFormat('en-u-ca-gregory-nu-latn', {
-      ...(zone !== unnamedZone && { timeZone: zone }),
-      hourCycle: 'h23',
-      year: 'numeric',
-      month: 'numeric',
-      day: 'numeric',
-      hour: 'numeric',
-      minute: 'numeric',
-      second: 'numeric',
-    })
-  formats.set(zone, format)
-  const parts = new Map(format.formatToParts(ms).map(({ type, value }) => [type, Number(value)]))
-  const part = (name: Intl.DateTimeFormatPartTypes): number => parts.get(name) ?? 0
-  return {
-    year: part('year'),
-    month: part('month'),
-    day: part('day'),
-    hour: part('hour'),
-    minute: part('minute'),
-    second: part('second'),
-  }
-}
+/** Node keeps a zone without a name at one offset all year. */
+const zoneIdOf = (zone: string): string =>
+  zone === unnamedZone ? offsetText(new Date().getTimezoneOffset() * -60_000) : zone
 
 /**
  * Returns the instants that have this local time: none in the hour that daylight saving skips, two in the repeated one.
  */
-function momentsOf(clock: WallClock, zone: string): readonly number[] {
-  const asUtc = utcOf(clock)
-  const day = 86_400_000
-  const offsets = [asUtc - day, asUtc + day].map((ms) => utcOf(wallClockAt(ms, zone)) - ms)
-  return [...new Set(offsets)]
-    .map((offset) => asUtc - offset)
-    .filter((ms) => utcOf(wallClockAt(ms, zone)) === asUtc)
-    .sort((a, b) => a - b)
-}
-
-function utcOf({ year, month, day, hour, minute, second }: WallClock): number {
-  return Date.UTC(year, month - 1, day, hour, minute, second)
-}
-
-function isDate({ year, month, day }: Pick<WallClock, 'year' | 'month' | 'day'>): boolean {
-  const date = new Date(Date.UTC(year, month - 1, day))
-  return date.getUTCMonth() === month - 1 && date.getUTCDate() === day
+function momentsOf(clock: Temporal.PlainDateTime, zone: string): readonly number[] {
+  const moments = (['earlier', 'later'] as const)
+    .map((disambiguation) => clock.toZonedDateTime(zoneIdOf(zone), { disambiguation }))
+    .filter((moment) => clock.equals(moment.toPlainDateTime()))
+  return [...new Set(moments.map(({ epochMilliseconds }) => epochMilliseconds))]
 }

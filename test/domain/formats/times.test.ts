@@ -104,6 +104,25 @@ await t.test('the answer says the zone', (t) => {
   t.end()
 })
 
+await t.test('any number that somebody signed as a time can be shown', (t) => {
+  for (const zone of ['America/New_York', 'Asia/Tokyo']) {
+    for (const ms of [-8.64e15, 0.5, 8.64e15]) t.match(momentText(ms, zone), /UTC$/)
+    t.equal(momentText(1e16, zone), '10000000000000000')
+  }
+  t.end()
+})
+
+await t.test('a zone without a name has the offset of this machine', (t) => {
+  const before = process.env['TZ']
+  t.teardown(() => {
+    if (before === undefined) delete process.env['TZ']
+    else process.env['TZ'] = before
+  })
+  process.env['TZ'] = 'JST-9'
+  t.equal(momentText(parseMoment('19:00', now)), 'Thu 2026-12-24 19:00 (local time), 10:00 UTC')
+  t.end()
+})
+
 await t.test('durations', (t) => {
   const cases: readonly (readonly [string, string])[] = [
     ['72h', '72h'],

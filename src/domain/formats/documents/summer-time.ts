@@ -1,10 +1,8 @@
 /** Derives the yearly clock changes of a place from this machine's time zone data, for a policy to spell out. */
 import { offsetAt, type Zone } from '../../../core/approval/index.js'
 import { badInput } from '../../../base/failures.js'
-import { offsetText, offsetOfPlace } from '../parse-moment.js'
+import { clockAt, offsetText, offsetOfPlace } from '../parse-moment.js'
 
-const minuteMs = 60_000
-const weekMs = 7 * 86_400_000
 const weekdays = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat']
 /** Within these years a clock change falls on each of its seven possible dates. */
 const yearsCompared = 14
@@ -41,18 +39,11 @@ export function zoneOfPlace(name: string, nowMs: number): Zone {
 
 function clockChangesOf(name: string, nowMs: number): readonly ClockChange[] {
   const changes: ClockChange[] = []
-  const start = nowMs - (nowMs % minuteMs)
-  let offsetMs = offsetOfPlace(name, start)
-  for (let week = 1; week <= (yearsCompared * 365) / 7; week++) {
-    let after = start + week * weekMs
-    if (offsetOfPlace(name, after) === offsetMs) continue
-    for (let before = after - weekMs; after - before > minuteMs;) {
-      const middle = before + Math.floor((after - before) / 2 / minuteMs) * minuteMs
-      if (offsetOfPlace(name, middle) === offsetMs) before = middle
-      else after = middle
-    }
-    offsetMs = offsetOfPlace(name, after)
-    changes.push({ ms: after, offsetMs })
+  const endMs = nowMs + yearsCompared * 365 * 86_400_000
+  let next = clockAt(nowMs, name).getTimeZoneTransition('next')
+  while (next !== null && next.epochMilliseconds <= endMs) {
+    changes.push({ ms: next.epochMilliseconds, offsetMs: next.offsetNanoseconds / 1e6 })
+    next = next.getTimeZoneTransition('next')
   }
   return changes
 }

@@ -52,6 +52,10 @@ await t.test('a place is signed with its clock changes, and only from level 14',
     'in Europe/Berlin (UTC+01:00, and UTC+02:00 from the first sun on or after 03-25 at 01:00 UTC to the first sun on or after 10-25 at 01:00 UTC)',
   )
   t.throws(() => zoneOfPlace('Africa/Casablanca', start), /by the same rule every year/)
+  t.throws(() => zoneOfPlace('Africa/Casablanca', Date.parse('2026-07-01T00:00:00.5Z')), {
+    code: 'INPUT_INVALID',
+    details: { next: /such as "\+01:00",/ },
+  })
   t.end()
 })
 
