@@ -6,7 +6,7 @@ import type { Adoption, Straggler } from '../../rollouts/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 import { quotedText, wordText } from './rollout-texts.js'
-import type { TimeText } from './signed-terms.js'
+import type { TimeText } from './phrase.js'
 
 type State = Straggler['state']
 

@@ -8,7 +8,6 @@ import {
   type Tier,
 } from '../../../core/approval/index.js'
 import { groupedBy } from '../../../base/grouped-by.js'
-import { readMissingApprovals } from '../../../base/refusals/read-texts.js'
 import type { RequiredApprovalView } from '../../queries/index.js'
 import { signersText } from '../documents/index.js'
 import { escapeLine } from './escape.js'
@@ -36,23 +35,6 @@ export function groupApprovals(
       candidates: [...new Set(members.flatMap((required) => required.candidates))],
     }
   })
-}
-
-/** Rewords the message about missing approvals for display. Its recorded form cannot change. */
-export function missingApprovals(message: string): string {
-  const missing = readMissingApprovals(message)
-  if (missing === undefined) return message
-  const { byGroup, least } = missing
-  const groups = [...byGroup].map(([group, count]) => ({ count, group }))
-  const named = groups.reduce((sum, { count }) => sum + count, 0)
-  const total = Math.max(named, least)
-  const needs = `Needs ${total} more approval${total === 1 ? '' : 's'}`
-  const [only] = groups
-  if (only === undefined) return `${needs}, from anybody who may approve.`
-  if (only.count === total) return `${needs} from ${only.group}.`
-  const from = groups.map(({ count, group }) => `${count} from ${group}`)
-  if (total > named) from.push(`${total - named} from anybody who may approve`)
-  return `${needs}: ${from.join(', ')}.`
 }
 
 /**

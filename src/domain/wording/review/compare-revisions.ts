@@ -13,7 +13,8 @@ import {
   type WrittenContent,
 } from './content.js'
 import { escapeLine } from './escape.js'
-import { comparedTexts, type TimeText } from './signed-terms.js'
+import type { TimeText } from './phrase.js'
+import { comparedTexts } from './signed-terms.js'
 
 export interface RevisionDifference {
   /** Paths at which the two revisions write different values, sorted. */

@@ -37,7 +37,7 @@ import {
   type ChangeAction,
 } from './possible-actions.js'
 import { stageText, waiverText } from './rollout-texts.js'
-import type { TimeText } from './signed-terms.js'
+import type { TimeText } from './phrase.js'
 
 export interface Consequence {
   /**

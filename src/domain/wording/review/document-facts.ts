@@ -12,12 +12,7 @@ import {
 import { checkDeployment, deploymentAt } from '../../deployments/index.js'
 import type { WrittenContent } from './content.js'
 import { escapeLine } from './escape.js'
-
-export interface Fact {
-  readonly name: string
-  /** One line, safe to print. */
-  readonly text: string
-}
+import type { Fact } from './phrase.js'
 
 const keysPrefix = '/sys/keys/'
 

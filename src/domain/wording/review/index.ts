@@ -129,7 +129,6 @@ export {
   originTerms,
   type Term,
   type TermContext,
-  type TimeText,
 } from './signed-terms.js'
 export { plainText, renderPhrase, type Mark, type Phrase } from './phrase.js'
 export { setOption } from './set-option.js'
@@ -198,7 +197,7 @@ export {
   type ChangeContext,
   type ChangeAction,
 } from './possible-actions.js'
-export { deploymentFacts, newKeyCheck, type Fact } from './document-facts.js'
+export { deploymentFacts, newKeyCheck } from './document-facts.js'
 export { deliveredEdits, withDoubt, withEffects } from './delivery.js'
 export { flagSentencesOf, planDiff, repeats, sentencesOf, type WrittenDiff } from './sentences.js'
 export {
@@ -251,7 +250,7 @@ export {
 export { plainReason } from './plain-reason.js'
 export { plainWords } from './plain-words.js'
 export { outlookText } from './outlook.js'
-export { groupApprovals, missingApprovals, needText, lackingText } from './approvals.js'
+export { groupApprovals, needText, lackingText } from './approvals.js'
 export { approvedText } from './approved-text.js'
 export { whyNotCounted } from './why-not-counted.js'
 export {
@@ -370,3 +369,5 @@ export {
   requestTones,
 } from './request-texts.js'
 export { canLoseText, spareVoters } from './protection-verdict.js'
+export { missingApprovals } from './plain-words.js'
+export type { Fact, TimeText } from './phrase.js'

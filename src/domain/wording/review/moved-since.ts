@@ -8,7 +8,7 @@ import { plainWords } from './plain-words.js'
 import { meaningOf, type ChangeAction } from './possible-actions.js'
 import { endText } from './standing-state.js'
 import { signedLabel } from './risk-texts.js'
-import type { TimeText } from './signed-terms.js'
+import type { TimeText } from './phrase.js'
 import { trialWarning } from './trial-texts.js'
 import { shownTrials } from './trials.js'
 

@@ -13,6 +13,15 @@ export type Mark =
   | { readonly as: 'change'; readonly text: string; readonly id: string; readonly title?: string }
   | { readonly as: 'time' | 'age'; readonly text: string; readonly ms: number }
 
+export interface Fact {
+  readonly name: string
+  /** One line, safe to print. */
+  readonly text: string
+}
+
+/** Writes a moment as its reader is used to. */
+export type TimeText = (ms: number) => string
+
 /** Builds a phrase from a template literal. */
 export function phrase(words: TemplateStringsArray, ...parts: readonly Phrase[]): Phrase {
   return words.map((word, at) => [word, parts[at] ?? ''])

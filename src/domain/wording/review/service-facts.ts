@@ -13,7 +13,7 @@ import type {
 import { shortCommit, shortDigest } from '../../deployments/index.js'
 import { flagSummaryOfJson } from '../documents/index.js'
 import { escapeJson, escapeLine } from './escape.js'
-import { changeMark, joinPhrases, phrase, type Mark, type Phrase } from './phrase.js'
+import { changeMark, joinPhrases, phrase, type Mark, type Phrase, type TimeText } from './phrase.js'
 import { artifactText, runningPhrases } from './running-artifacts.js'
 import { quotedText } from './rollout-texts.js'
 import {
@@ -23,7 +23,6 @@ import {
   shareText,
   uncomparedText,
 } from './service-texts.js'
-import type { TimeText } from './signed-terms.js'
 import { endText, switchWarning } from './standing-state.js'
 
 export interface CellFact {

@@ -8,7 +8,7 @@ import { shortId } from '../../../base/short-id.js'
 import type { ChangeView } from '../../queries/index.js'
 import { needText } from './approvals.js'
 import { escapeLine } from './escape.js'
-import type { TimeText } from './signed-terms.js'
+import type { TimeText } from './phrase.js'
 
 export type Signatory = Pick<ReadTokenBody, 'clusterId' | 'person' | 'keyId' | 'notAfter'>
 

@@ -21,7 +21,7 @@ import { lapseTexts } from '../documents/index.js'
 import { canonicalText, sha256OfText, type Json } from '../../../core/signing/index.js'
 import type { SignedRevision } from './content.js'
 import { escapeLine } from './escape.js'
-import { changeMark, joinPhrases, phrase, type Phrase } from './phrase.js'
+import { changeMark, joinPhrases, phrase, type Phrase, type TimeText } from './phrase.js'
 import { stageText } from './rollout-texts.js'
 
 export interface Term {
@@ -30,8 +30,6 @@ export interface Term {
   readonly name: string
   readonly lines: readonly Phrase[]
 }
-
-export type TimeText = (ms: number) => string
 
 export interface TermContext {
   readonly body: ProposeBody

@@ -6,8 +6,8 @@ import {
   simulatedFlagsMax,
   type SimulatedFlag,
   type SimulatedRule,
+  type Simulation,
 } from '../../flags/index.js'
-import type { ChangeView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 
 /** Its texts are safe to print. */
@@ -20,7 +20,9 @@ export interface ShownSimulation {
 
 export function shownSimulations({
   simulations = [],
-}: Pick<ChangeView, 'simulations'>): readonly ShownSimulation[] {
+}: {
+  readonly simulations?: readonly Simulation[]
+}): readonly ShownSimulation[] {
   return simulations.flatMap(({ service, flags, isRunning, hasMore }) => {
     const where = escapeLine(service)
     const remark = (text: string): ShownSimulation[] => [

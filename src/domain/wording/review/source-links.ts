@@ -1,6 +1,6 @@
 /** Says which commits lie between two versions, with a link. Nothing proves that a version was built from its commit. */
 import type { DeploymentSource } from '../../deployments/index.js'
-import type { Fact } from './document-facts.js'
+import type { Fact } from './phrase.js'
 import { escapeLine } from './escape.js'
 
 export interface SourceFact extends Fact {

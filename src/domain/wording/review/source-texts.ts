@@ -5,7 +5,7 @@ import { counted } from '../../../base/wording.js'
 import type { Adoption } from '../../rollouts/index.js'
 import type { ChangeView, SourceView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
-import type { TimeText } from './signed-terms.js'
+import type { TimeText } from './phrase.js'
 
 const length = (ms: number): string => lengthText(Math.floor(ms / 1000)) || '0s'
 
