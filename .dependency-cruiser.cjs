@@ -6,7 +6,7 @@
  * - `npm`: the allowed packages. A new one in a pure folder also needs a record in docs/decisions/.
  * - `node`: the allowed built-in modules, or `'any'`.
  */
-const { folders, pureFolders } = require('./scripts/test/wings.cjs')
+const { explaining, folders, presenting, pureFolders } = require('./scripts/test/wings.cjs')
 
 const machine = ['core/state-machine']
 /** The code that runs on a node. Its readers know only its types. */
@@ -24,13 +24,15 @@ const allowed = {
   'domain/kubernetes': { types: machine },
   'domain/deployments': { types: machine },
   'domain/flags': { npm: ['semver'] },
-  'domain/wording/documents': { types: machine, npm: ['ajv'] },
+  ...Object.fromEntries(explaining.map((folder) => [folder, { types: machine }])),
+  'domain/governance': { types: machine, npm: ['ajv'] },
   'domain/risk': { types: machine, npm: ['yaml', 'parse-duration', 'semver', 'croner', 'ipaddr.js', '@eslint-community/regexpp'] },
   'domain/rollouts': { types: machine },
   'domain/incidents': { types: machine },
   'domain/formats': { types: [...machine, 'domain/queries'], node: ['fs', 'path', 'zlib'],
     npm: ['semver', 'yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse', '@exodus/bytes', 'temporal-polyfill'] },
-  'domain/wording/review': { types: engine, npm: ['diff'] },
+  ...Object.fromEntries(presenting.map((folder) => [folder, { types: engine }])),
+  'domain/differences': { types: engine, npm: ['diff'] },
 
   wire: { types: [...engine, 'core/approval', 'core/audit'], npm: ['protobufjs'] },
 
@@ -62,9 +64,8 @@ const core = [
   '^src/core/(signing|approval|audit|state-machine)/',
   '^src/client/api/(proofs|proven-cursor|proven-reads)\\.ts$',
 ]
-/** The folders of the core, and the two that explain and read its data. */
-const coreAndViews =
-  '^src/(core/signing|core/approval|core/audit|core/state-machine|domain/wording/documents|domain/queries)/'
+/** The folders of the core, and those that explain and read its data. */
+const coreAndViews = `^src/(core/signing|core/approval|core/audit|core/state-machine|${explaining.join('|')}|domain/queries)/`
 
 /** The operators' tools. They may run the state machine and read files of any format. */
 const tools = '^src/(client/changes|tasks)/'
@@ -76,7 +77,8 @@ const inner = Object.entries({
   domain: ['kubernetes/comparison'],
   'client/api': ['follow', 'invitations'],
   'server/node': ['config', 'transport', 'tracing'],
-  'server/api': ['access', 'admin', 'answers', 'grpc', 'http', 'reading', 'invitations', 'login', 'maintenance', 'reports', 'trials'],
+  'server/api': ['access', 'answers', 'cluster-health', 'grpc', 'http', 'invitations', 'login', 'metrics', 'reading',
+    'replicas', 'review-warnings', 'status-port', 'trials'],
   tasks: ['pull-requests/forge', 'provisioning/launcher'],
   daemons: ['edge', 'file-agent', 'kubernetes/admission', 'kubernetes/apply', 'made-up', 'mcp', 'witness', 'exec', 'trial',
     'check', 'runner', 'sandbox', 'local-port', 'ofrep', 'scrape'],
@@ -151,12 +153,14 @@ const packaged = ['^src/client/library/']
 /** Written by pbjs as `import Long = require("long")`, and never loaded. */
 const generatedLong = '^src/wire/generated/'
 
-const anyFolder = folders.join('|')
+/** Matches a folder without its `words/`, which has a place of its own. */
+const only = (folder) => (folders.includes(`${folder}/words`) ? `${folder}(?!/words/)` : folder)
+const anyFolder = folders.map(only).join('|')
 const packagesOf = (names) => names.map((name) => `node_modules/(@types/)?${name}(/|$)`)
 const builtinsOf = (names) => names.map((name) => `^(node:)?${name}(/|$)`)
 
 function rulesOf(folder, { types = [], npm = [], node = [] } = {}) {
-  const from = { path: `^src/${folder}/`, pathNot: generatedLong }
+  const from = { path: `^src/${only(folder)}/`, pathNot: generatedLong }
   const below = folders.slice(folders.indexOf(folder) + 1)
   const rules = [
     {
@@ -278,7 +282,7 @@ const rulesForAll = [
     name: 'library-stays-small',
     comment: "The library that services install must not depend on the operators' tools.",
     from: {
-      path: '^src/(domain/wording/review|client/api|client/replica|client/library|server)/',
+      path: `^src/(${presenting.join('|')}|client/api|client/replica|client/library|server)/`,
     },
     to: { path: [tools, '^src/domain/formats/'], pathNot: settingsTree },
   },

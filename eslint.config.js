@@ -2,7 +2,7 @@ import { defineConfig } from 'eslint/config'
 import tseslint from 'typescript-eslint'
 import { noSentenceMatching } from './scripts/test/no-sentence-matching.js'
 import { noUnboundedSpread } from './scripts/test/no-unbounded-spread.js'
-import { pureFolders } from './scripts/test/wings.cjs'
+import { explaining, pureFolders } from './scripts/test/wings.cjs'
 
 /** Their code must be deterministic: the same input gives the same output on every node and version. */
 const pureFiles = [
@@ -25,7 +25,7 @@ const sentenceReaders = [
   // Our own, which are frozen because logs hold them.
   'src/base/refusals/read-texts.ts',
   'src/base/stored-marks.ts',
-  'src/domain/wording/review/plain-reason.ts',
+  'src/domain/wording/plain-reason.ts',
   // Those of grpc-js and OpenSSL.
   'src/client/api/attempt.ts',
   // Those of a program in a trial.
@@ -217,7 +217,7 @@ export default defineConfig(
       'src/core/approval/**/*.ts',
       'src/core/audit/**/*.ts',
       'src/core/signing/**/*.ts',
-      'src/domain/wording/documents/**/*.ts',
+      ...explaining.map((folder) => `src/${folder}/**/*.ts`),
       'src/domain/queries/**/*.ts',
     ],
     ignores: signingWithIo,

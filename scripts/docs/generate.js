@@ -20,7 +20,7 @@ async function makePages() {
   const built = (name) => import(pathToFileURL(path.join(root, 'dist', 'src', name)).href)
   const errors = await built('base/error-table.js')
   const { renderConfigurationDocs } = await built('server/node/config/index.js')
-  const { metricCatalogue } = await built('server/api/admin/metric-catalogue.js')
+  const { metricCatalogue } = await built('server/api/metrics/metric-catalogue.js')
   const read = (file) => readFileSync(path.join(root, file), 'utf8')
   const sources = readdirSync(path.join(root, 'src'), { recursive: true })
     .filter((name) => name.endsWith('.ts'))

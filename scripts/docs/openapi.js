@@ -22,11 +22,11 @@ const servers = [
     tag: 'node',
     url: 'http://127.0.0.1:7300',
     description: "A node's status port.",
-    file: 'server/api/admin/server.js',
+    file: 'server/api/status-port/server.js',
     create: 'createStatusServer',
     options: { listen: '', requestTimeoutMs: 1, exampleKeys: new Map(), genesis: {} },
   },
-  { tag: 'node', file: 'server/api/admin/repair-server.js', create: 'createRepairServer' },
+  { tag: 'node', file: 'server/api/status-port/repair-server.js', create: 'createRepairServer' },
   {
     tag: 'edge',
     url: 'http://127.0.0.1:7500',

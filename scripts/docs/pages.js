@@ -48,7 +48,7 @@ function listByStatus(errors, entryOf) {
   ])
 }
 
-/** docs/reference/metrics.md from the catalogue of src/server/api/admin. */
+/** docs/reference/metrics.md from the catalogue of src/server/api/metrics. */
 export function metricsPage(catalogue) {
   const metrics = Object.entries(catalogue)
   const formatMetric = ([name, { labels, help }]) =>
@@ -60,7 +60,7 @@ export function metricsPage(catalogue) {
     '',
   ])
   return [
-    '<!-- Made from src/server/api/admin/metric-catalogue.ts by `npm run generate`. Do not edit. -->',
+    '<!-- Made from src/server/api/metrics/metric-catalogue.ts by `npm run generate`. Do not edit. -->',
     '',
     '# Metrics',
     '',

@@ -50,7 +50,11 @@ const clientFolders = [
   'client',
   'tasks',
   'daemons',
-  'domain/wording/review',
+  'domain/changes',
+  'domain/differences',
+  'domain/logins',
+  'domain/review',
+  'domain/wording',
   'domain/deployments',
   'domain/formats',
 ]
@@ -82,7 +86,8 @@ const rows = [
     folders: [
       'core/raft',
       'core/approval',
-      'domain/wording/documents',
+      'domain/governance',
+      'domain/layouts',
       'domain/rollouts',
       'domain/incidents',
       'domain/risk',

@@ -1,13 +1,16 @@
 /**
  * The wings of src/ and their folders, lowest first (docs/architecture.md#wings). Code may import only from the wings
  * before its own, and from the earlier folders of its own wing. A wing with an empty list counts as one folder.
+ * A subject's `words/` has a place of its own, because it words what later folders find out.
  */
 // prettier-ignore
 const wings = {
   base: [],
   core: ['raft', 'signing', 'approval', 'audit', 'state-machine'],
-  domain: ['kubernetes', 'deployments', 'flags', 'wording/documents', 'risk', 'rollouts', 'incidents', 'queries',
-    'formats', 'wording/review'],
+  domain: ['wording', 'kubernetes', 'deployments', 'flags', 'flags/words', 'environments', 'governance', 'layouts', 'risk',
+    'rollouts', 'incidents', 'queries', 'formats', 'differences', 'changes', 'checks', 'trials', 'deployments/words',
+    'rollouts/words', 'risk/words', 'incidents/words', 'promotions', 'rollbacks', 'services', 'cluster-health',
+    'logins', 'review', 'trouble'],
   wire: [],
   client: ['api', 'replica', 'library', 'login', 'changes'],
   server: ['storage', 'node', 'api', 'start'],
@@ -32,4 +35,12 @@ const pureFolders = [
   'client/replica/decision',
 ]
 
-module.exports = { wings, folders, pureFolders }
+/** These explain the documents of the core, and queries/ depends on them. */
+const explaining = ['wording', 'flags/words', 'environments', 'governance', 'layouts'].map(
+  (name) => `domain/${name}`,
+)
+
+/** These present what queries/ answers. Readers run them too, so they know the node's code only by its types. */
+const presenting = folders.slice(folders.indexOf('domain/formats') + 1, folders.indexOf('wire'))
+
+module.exports = { wings, folders, pureFolders, explaining, presenting }

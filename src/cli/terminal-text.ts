@@ -2,7 +2,7 @@ import path from 'node:path'
 import { styleText } from 'node:util'
 import type { CliEnvironment, TextSink } from './environment.js'
 
-export { escapeLine, escapeLines, escapeSentence } from '../domain/wording/review/index.js'
+export { escapeLine, escapeLines, escapeSentence } from '../domain/wording/index.js'
 
 /** Text colours. They do nothing if the output is piped or NO_COLOR is set. */
 export interface Style {

@@ -18,14 +18,14 @@ import { useRoute, type Route } from './routes.js'
 import { Shell } from './shell.js'
 import { currentRevision, listen, useHidings, useLive } from './store.js'
 import { ViewRevision } from './view-revision.js'
-import { Changes } from './views/changes.js'
-import { Node } from './views/node.js'
-import { Nodes } from './views/nodes.js'
-import { PrivateCluster } from './views/private-cluster.js'
+import { Changes } from './changes/changes.js'
+import { Node } from './nodes/node.js'
+import { Nodes } from './nodes/nodes.js'
+import { PrivateCluster } from './login/private-cluster.js'
 import { Overview } from './overview/overview.js'
 
 // These views are loaded on first use, so that the first paint waits only for the lists.
-const Change = onDemand(async () => (await import('./views/change.js')).Change)
+const Change = onDemand(async () => (await import('./changes/change.js')).Change)
 const Timeline = onDemand(async () => (await import('./timeline/timeline.js')).Timeline)
 const Batch = onDemand(async () => (await import('./batch/batch.js')).Batch)
 const Standing = onDemand(async () => (await import('./standing/standing.js')).Standing)
@@ -34,12 +34,12 @@ const Flags = onDemand(async () => (await import('./flags/flags.js')).Flags)
 const Flag = onDemand(async () => (await import('./flags/flag.js')).Flag)
 const Services = onDemand(async () => (await import('./services/services.js')).Services)
 const Service = onDemand(async () => (await import('./services/service.js')).Service)
-const Incident = onDemand(async () => (await import('./views/incident.js')).Incident)
-const Incidents = onDemand(async () => (await import('./views/incidents.js')).Incidents)
-const Audit = onDemand(async () => (await import('./views/audit.js')).Audit)
-const Evidence = onDemand(async () => (await import('./views/evidence.js')).Evidence)
-const Key = onDemand(async () => (await import('./views/key.js')).Key)
-const Verify = onDemand(async () => (await import('./views/verify.js')).Verify)
+const Incident = onDemand(async () => (await import('./incidents/incident.js')).Incident)
+const Incidents = onDemand(async () => (await import('./incidents/incidents.js')).Incidents)
+const Audit = onDemand(async () => (await import('./audit-log/audit.js')).Audit)
+const Evidence = onDemand(async () => (await import('./audit-log/evidence.js')).Evidence)
+const Key = onDemand(async () => (await import('./keys/key.js')).Key)
+const Verify = onDemand(async () => (await import('./audit-log/verify-receipt.js')).Verify)
 const Values = onDemand(async () => (await import('./values/values.js')).Values)
 const Value = onDemand(async () => (await import('./values/value.js')).Value)
 const Propose = onDemand(async () => (await import('./values/propose.js')).Propose)

@@ -12,7 +12,7 @@ import type {
   CurrentAnswer,
   EntriesAnswer,
   HistoryAnswer,
-} from '../server/api/admin/index.js'
+} from '../server/api/status-port/index.js'
 import { changeIn, changePath } from './changes/open-answer.js'
 import { fetchJson } from './http.js'
 import { routeWith } from './routes.js'

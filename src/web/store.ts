@@ -5,7 +5,7 @@
  */
 import { membersOf } from '../base/unknown-json.js'
 import type { IncidentSummary } from '../domain/queries/index.js'
-import type { ChangeRow, OtherNode, StatusView } from '../server/api/admin/index.js'
+import type { ChangeRow, OtherNode, StatusView } from '../server/api/status-port/index.js'
 import { addressOf } from './addresses.js'
 import { createState } from './state.js'
 

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Test } from 'tap'
-import { shownChecks, type ShownCheck } from '../../src/domain/wording/review/index.js'
+import { shownChecks, type ShownCheck } from '../../src/domain/checks/index.js'
 import { loneMachine, tick } from './lone-machine.js'
 import { run, type Ran, type TerminalOptions } from './terminal.js'
 

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { environmentName, settingKeys } from '../../src/server/node/config/schema.js'
 import { errorTable } from '../../src/base/error-table.js'
-import { metricCatalogue } from '../../src/server/api/admin/metric-catalogue.js'
+import { metricCatalogue } from '../../src/server/api/metrics/metric-catalogue.js'
 import { readRepositoryFile, repositoryFilesIn } from '../support/repository.js'
 
 const textOf = (files: readonly string[]): string => files.map(readRepositoryFile).join('\n')

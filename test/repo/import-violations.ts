@@ -3,7 +3,7 @@
  * a rule that was switched off by a slip in a regular expression shows as "not reported".
  */
 import path from 'node:path'
-import { folders } from './runner-scripts.js'
+import { explaining, folders, presenting } from './runner-scripts.js'
 
 export interface Violation {
   readonly rule: string
@@ -32,6 +32,9 @@ const type = (rule: string, file: string, target: string): Violation => ({
 
 const innocent = 'export type T = 1\nexport const used = 1\n'
 
+const inWords = (target: string): Record<string, string> =>
+  Object.fromEntries([...explaining, ...presenting].map((folder) => [folder, target]))
+
 /** A value import of a folder whose types are allowed. */
 const typeRules: Readonly<Record<string, string>> = {
   'client/api': 'core/state-machine',
@@ -43,8 +46,7 @@ const typeRules: Readonly<Record<string, string>> = {
   'domain/kubernetes': 'core/state-machine',
   'domain/risk': 'core/state-machine',
   'domain/rollouts': 'core/state-machine',
-  'domain/wording/documents': 'core/state-machine',
-  'domain/wording/review': 'core/state-machine',
+  ...inWords('core/state-machine'),
   'server/node': 'server/storage',
   'server/storage': 'core/raft',
   web: 'server/api',
@@ -73,8 +75,7 @@ const packageRules: Readonly<Record<string, string>> = {
   'domain/queries': 'ajv',
   'domain/risk': 'pino',
   'domain/rollouts': 'ajv',
-  'domain/wording/documents': 'yaml',
-  'domain/wording/review': 'pino',
+  ...inWords('pino'),
   'server/api': 'level',
   'server/node': 'level',
   'server/start': 'fastify',
@@ -112,8 +113,7 @@ const builtinRules: Readonly<Record<string, string>> = {
   'domain/queries': 'node:timers',
   'domain/risk': 'node:os',
   'domain/rollouts': 'node:timers',
-  'domain/wording/documents': 'node:fs',
-  'domain/wording/review': 'node:fs',
+  ...inWords('node:fs'),
   'server/storage': 'node:net',
   web: 'node:fs',
   wire: 'node:fs',

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { ESLint } from 'eslint'
 import t from 'tap'
 import { repositoryRoot } from '../support/repository.js'
-import { pureFolders } from './runner-scripts.js'
+import { explaining, pureFolders } from './runner-scripts.js'
 
 /** One line each: the code, and the rule that must report it. */
 const banned: readonly (readonly [code: string, rule: string])[] = [
@@ -101,7 +101,7 @@ await t.test('what a pure folder must not do is reported', async (t) => {
     'core/approval',
     'core/audit',
     'core/signing',
-    'domain/wording/documents',
+    ...explaining,
     'domain/queries',
   ]
   const all = [...banned, ...inexact]

@@ -7,9 +7,13 @@ import { repositoryRoot } from '../support/repository.js'
 export const load = (file: string): Promise<unknown> =>
   import(pathToFileURL(path.join(repositoryRoot, 'scripts', file)).href)
 
-export const { wings, folders, pureFolders } = (await load('test/wings.cjs')) as {
+export const { wings, folders, pureFolders, explaining, presenting } = (await load(
+  'test/wings.cjs',
+)) as {
   readonly wings: Readonly<Record<string, readonly string[]>>
   readonly folders: readonly string[]
+  readonly explaining: readonly string[]
+  readonly presenting: readonly string[]
   readonly pureFolders: readonly string[]
 }
 

@@ -2,7 +2,8 @@
 import { readsOfDefaultPrefixes } from '../../src/core/approval/index.js'
 import { atOnce } from '../../src/base/steps.js'
 import { distanceText } from '../../src/base/time-text.js'
-import { cellFacts, plainText } from '../../src/domain/wording/review/index.js'
+import { cellFacts } from '../../src/domain/services/index.js'
+import { plainText } from '../../src/domain/wording/index.js'
 import type { KnownUnit } from '../../src/domain/rollouts/index.js'
 import type { ConfigReads } from '../../src/server/node/ports/index.js'
 import type {

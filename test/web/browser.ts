@@ -4,9 +4,9 @@ import path from 'node:path'
 import axe from 'axe-core'
 import { chromium, type Browser, type Page, type Request } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { startStatus } from '../../src/server/api/admin/index.js'
-import type { StatusOptions, StatusServer } from '../../src/server/api/admin/server.js'
-import type { MessagesPort } from '../../src/server/api/admin/signing-routes.js'
+import { startStatus } from '../../src/server/api/status-port/index.js'
+import type { StatusOptions, StatusServer } from '../../src/server/api/status-port/server.js'
+import type { MessagesPort } from '../../src/server/api/status-port/changes/signing-routes.js'
 import { FakeNode, type FakeChange } from '../support/fake-admin-node.js'
 
 export interface PageHarness {

@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core'
 import t from 'tap'
 import type { ChangeSearch, FoundChanges } from '../../src/domain/queries/changes/search.js'
-import { changesSearchedMax } from '../../src/server/api/admin/limits.js'
+import { changesSearchedMax } from '../../src/server/api/status-port/limits.js'
 import { json, signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
 import { stagedHarness, startRollout } from '../support/state-machine/staged-changes.js'
 import { looksRight, shows } from './lists.js'

@@ -1,6 +1,6 @@
 /** The page verifies old values itself, and shows the whole new value when it cannot. */
 import t from 'tap'
-import type { ChangeAnswer } from '../../src/server/api/admin/index.js'
+import type { ChangeAnswer } from '../../src/server/api/status-port/index.js'
 import { AuditHarness, quorum } from '../support/state-machine/audit-harness.js'
 import { group, json, minute } from '../support/state-machine/harness.js'
 import { diffVerified, faultsOf } from './browser.js'

@@ -2,7 +2,7 @@
 import { EventEmitter, once } from 'node:events'
 import type { Page, Route } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { startStatus } from '../../src/server/api/admin/index.js'
+import { startStatus } from '../../src/server/api/status-port/index.js'
 import { logIndex } from '../../src/core/raft/index.js'
 import { FakeNode, type FakeChange } from '../support/fake-admin-node.js'
 import {

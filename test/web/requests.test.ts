@@ -1,7 +1,7 @@
 /** The requests with and without a change, and what will watch an open one. The test scripts the node's answers. */
 import t from 'tap'
 import type { Forecast, ServiceRequests } from '../../src/domain/rollouts/index.js'
-import type { ChangeAnswer } from '../../src/server/api/admin/index.js'
+import type { ChangeAnswer } from '../../src/server/api/status-port/index.js'
 import { adoption, since } from '../support/adoptions.js'
 import { faultsOf, picture, resize } from './browser.js'
 import { checkOnPhone, go, onPhone, shop } from './routine-harness.js'

@@ -1,6 +1,6 @@
 /** Links and times in words, without a browser. */
 import t from 'tap'
-import { statusView } from '../../src/server/api/admin/status-view.js'
+import { statusView } from '../../src/server/api/status-port/status-view.js'
 import { pageOf } from '../../src/web/nodes/other-pages.js'
 import { ageText, momentText } from '../../src/web/parts/moments.js'
 import { FakeNode } from '../support/fake-admin-node.js'

@@ -11,13 +11,13 @@ import {
   notShown,
   withRollbacks,
   type Sent,
-} from '../domain/wording/review/decision-harness.js'
+} from '../domain/review/decision-harness.js'
 import {
   proposalEdits,
   viewOf,
   withoutFingerprint,
   harness as proposals,
-} from '../domain/wording/review/proposal-edits.js'
+} from '../domain/review/proposal-edits.js'
 import {
   json,
   keyOf,

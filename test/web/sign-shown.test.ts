@@ -1,10 +1,11 @@
 /** The function that signs in the page, without a browser: what was shown goes to the node, or nothing does. */
 import t from 'tap'
-import type { Consequence, ChangeAction } from '../../src/domain/wording/review/index.js'
+import type { Consequence } from '../../src/domain/review/index.js'
+import type { ChangeAction } from '../../src/domain/changes/index.js'
 import { openAnswer, type OpenedChange } from '../../src/web/changes/open-answer.js'
 import { signShown, type NodeCalls, type Signed } from '../../src/web/changes/sign-shown.js'
 import { envelopeToJson, toBase64, type Envelope } from '../../src/core/signing/index.js'
-import type { ChangeAnswer } from '../../src/server/api/admin/index.js'
+import type { ChangeAnswer } from '../../src/server/api/status-port/index.js'
 import { activeEmergency, harnessOf } from '../support/state-machine/emergencies.js'
 import { startRollout, stagedHarness } from '../support/state-machine/staged-changes.js'
 import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { shortCode, type Json } from '../../src/core/signing/index.js'
-import type { ChangeAnswer } from '../../src/server/api/admin/index.js'
+import type { ChangeAnswer } from '../../src/server/api/status-port/index.js'
 import { startRollout, stagedHarness } from '../support/state-machine/staged-changes.js'
 import { second } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'

@@ -1,7 +1,7 @@
 /** What a proposed flag does to recent users arrives on the page by itself. The test scripts the node's answers. */
 import t from 'tap'
 import type { Simulation } from '../../src/domain/flags/index.js'
-import type { ChangeAnswer } from '../../src/server/api/admin/index.js'
+import type { ChangeAnswer } from '../../src/server/api/status-port/index.js'
 import { checkOnPhone, go, onPhone, shop } from './routine-harness.js'
 
 await t.test('a simulation is shown without a new entry in the log', async (t) => {

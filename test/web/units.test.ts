@@ -1,8 +1,8 @@
 /** Who runs a change, on the page. The test scripts the node's answer. */
 import t from 'tap'
 import { refusal } from '../../src/base/errors.js'
-import type { ChangeAnswer } from '../../src/server/api/admin/index.js'
-import { NodeReports } from '../../src/server/api/reports/index.js'
+import type { ChangeAnswer } from '../../src/server/api/status-port/index.js'
+import { NodeReports } from '../../src/server/api/replicas/index.js'
 import { checkedCluster } from '../cli/checked-cluster.js'
 import { adoption, straggler } from '../support/adoptions.js'
 import { IncidentScene } from '../support/incident-scene.js'

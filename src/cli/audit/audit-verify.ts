@@ -19,7 +19,7 @@ import {
   type ReceiptLevel,
 } from '../../core/audit/receipt/index.js'
 import { toHex } from '../../core/signing/index.js'
-import { plainReason } from '../../domain/wording/review/index.js'
+import { plainReason } from '../../domain/wording/index.js'
 import {
   checkDivergence,
   checkNamedFile,

@@ -1,14 +1,10 @@
 import { Option, type Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
-import {
-  changeStates,
-  checkSummaryText,
-  groupWaiting,
-  linkedTitle,
-  shownState,
-  summariesBesideTrials,
-} from '../../domain/wording/review/index.js'
+import { changeStates, shownState } from '../../domain/changes/index.js'
+import { checkSummaryText } from '../../domain/checks/index.js'
+import { groupWaiting, linkedTitle } from '../../domain/promotions/index.js'
+import { summariesBesideTrials } from '../../domain/trials/index.js'
 import { stateText } from '../present/state.js'
 import type { OpenSession } from '../command-module.js'
 import { changeRowLines, unfinishedLines } from '../present/change-rows.js'

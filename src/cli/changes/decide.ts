@@ -11,17 +11,16 @@ import { shortId } from '../../base/short-id.js'
 import { signAsync, type CountersignClient, type SubmitResult } from '../../client/api/index.js'
 import {
   earlyEndText,
-  findSourceFailure,
-  meaningOf,
-  suspensionText,
-  movedSince,
-  refuseUnread,
-  rollbackNeedsText,
   endorses,
-  shownTrials,
-  trialWarning,
+  movedSince,
+  suspensionText,
   type Signatory,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/review/index.js'
+import { findSourceFailure } from '../../domain/promotions/index.js'
+import { meaningOf } from '../../domain/changes/index.js'
+import { refuseUnread } from '../../domain/differences/index.js'
+import { rollbackNeedsText } from '../../domain/rollbacks/index.js'
+import { shownTrials, trialWarning } from '../../domain/trials/index.js'
 import {
   findChangeIds,
   isDrillFolder,
@@ -42,7 +41,8 @@ import type { Session } from '../session.js'
 import { notSecretTextOption } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
-import { keepsRunningText, renewalCommand } from '../../domain/wording/documents/index.js'
+import { keepsRunningText } from '../../domain/deployments/words/index.js'
+import { renewalCommand } from '../../domain/wording/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { selectNamed, selectWaiting, type Selection, type Selector } from './selection.js'
 import { checkCodes, codeOption } from './short-codes.js'

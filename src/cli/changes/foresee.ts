@@ -9,7 +9,7 @@ import {
   type ComposedChange,
 } from '../../client/changes/index.js'
 import type { Preview } from '../../client/api/index.js'
-import { needText, whyRulesApply } from '../../domain/wording/review/index.js'
+import { needText, whyRulesApply } from '../../domain/changes/index.js'
 import { plainJson } from '../present/plain-json.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'

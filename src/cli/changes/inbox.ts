@@ -16,13 +16,8 @@ import {
   togetherText,
   type JoinRequestRow,
 } from '../../client/api/invitations/index.js'
-import {
-  groupLinked,
-  linkedTitle,
-  rolloutAdvice,
-  rolloutCommand,
-  onlyAlarms,
-} from '../../domain/wording/review/index.js'
+import { groupLinked, linkedTitle } from '../../domain/promotions/index.js'
+import { onlyAlarms, rolloutAdvice, rolloutCommand } from '../../domain/rollbacks/index.js'
 import type { RolloutNeed, WaitingListed } from '../../domain/queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { hasCluster, knownClusters } from '../known-clusters.js'

@@ -8,17 +8,16 @@ import { awaitTrials, type OpenChange } from '../../client/changes/index.js'
 import type { CountersignClient, SubmitResult } from '../../client/api/index.js'
 import {
   blockedUndoAdvice,
-  endText,
-  levelStaysText,
-  movedSince,
-  raisesLevel,
-  ratifyAdvice,
-  plainWords,
   isDependedOn,
   isRollbackFrozen,
+  levelStaysText,
+  raisesLevel,
+  ratifyAdvice,
   undoAdvice,
-  type Skipped,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/rollbacks/index.js'
+import { endText } from '../../domain/changes/index.js'
+import { movedSince, type Skipped } from '../../domain/review/index.js'
+import { plainWords } from '../../domain/wording/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import { failureJson } from '../output.js'

@@ -8,7 +8,8 @@ import {
   readRequest,
   type ChangeOptions,
 } from './change-options.js'
-import { plainWords, timelyResult } from '../../domain/wording/review/index.js'
+import { plainWords } from '../../domain/wording/index.js'
+import { timelyResult } from '../../domain/changes/index.js'
 import { useLines } from '../present/use.js'
 import { needLines } from './foresee.js'
 import { ratingAuthor } from './rating-author.js'

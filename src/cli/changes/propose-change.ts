@@ -14,7 +14,7 @@ import {
   type OpenedRevision,
   type Preview,
 } from '../../client/api/index.js'
-import { compareRevisions, differenceText } from '../../domain/wording/review/index.js'
+import { compareRevisions, differenceText } from '../../domain/review/index.js'
 import type { AsyncSigner } from '../../core/signing/index.js'
 import {
   withLoginVerdict,

@@ -30,7 +30,7 @@ import {
 } from '../../client/api/index.js'
 import { requireLevel, withUsersKept } from '../../client/api/internal.js'
 import { isUnderFlags } from '../../domain/flags/index.js'
-import { replacementOf } from '../../domain/wording/review/index.js'
+import { replacementOf } from '../../domain/changes/index.js'
 import { canonicalText, shortCode, type Json } from '../../core/signing/index.js'
 import { commitLinesOfTags } from '../deployments/commit-list.js'
 import { ancestorLines, namesEarlierCommit, tagsSearchedMax } from '../deployments/tag-order.js'

@@ -43,7 +43,7 @@ import { askToLeaveOut } from './leave-out.js'
 import { proposeChange } from './propose-change.js'
 import { ratingAuthor } from './rating-author.js'
 import type { Awaited } from './wait.js'
-import { isSameWritten } from '../../domain/wording/review/index.js'
+import { isSameWritten } from '../../domain/differences/index.js'
 
 export async function proposeRewrite(
   session: Session,

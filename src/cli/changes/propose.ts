@@ -29,13 +29,8 @@ import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
 import { shortId } from '../../base/short-id.js'
-import {
-  endText,
-  escapeLine,
-  isRolledBack,
-  objectionIn,
-  withReason,
-} from '../../domain/wording/review/index.js'
+import { endText, isRolledBack, objectionIn, withReason } from '../../domain/changes/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { offeringToSeal } from '../sealing/offer-to-seal.js'
 import type { Session } from '../session.js'

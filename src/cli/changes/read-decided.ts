@@ -1,12 +1,8 @@
 /** Reads and verifies the changes that a person is about to decide on. */
 import { mapInGroups } from '../../base/map-in-groups.js'
 import type { CountersignClient } from '../../client/api/index.js'
-import {
-  restoredBase,
-  rollbackWrites,
-  type RollbackWrites,
-  type ShownDiff,
-} from '../../domain/wording/review/index.js'
+import { restoredBase, rollbackWrites, type RollbackWrites } from '../../domain/rollbacks/index.js'
+import type { ShownDiff } from '../../domain/differences/index.js'
 import { withRevokedImages } from '../../tasks/pipeline-gate/revoked-images.js'
 import {
   changesAtOnce,

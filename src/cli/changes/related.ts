@@ -4,7 +4,7 @@ import { ignoreFailure } from '../../base/failures.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
 import { changesAtOnce, readChange, type OpenChange } from '../../client/changes/index.js'
-import { groupLinked, groupSameEdits } from '../../domain/wording/review/index.js'
+import { groupLinked, groupSameEdits } from '../../domain/promotions/index.js'
 import type { Session } from '../session.js'
 
 export type ReadChanges = (ids: readonly Hex16[]) => Promise<readonly OpenChange[]>

@@ -11,7 +11,7 @@ import {
   readReadership,
 } from '../../client/changes/index.js'
 import { composeCheck, signAsync } from '../../client/api/index.js'
-import { refuseUnrequired } from '../../domain/wording/review/index.js'
+import { refuseUnrequired } from '../../domain/checks/index.js'
 import type { OpenSession } from '../command-module.js'
 import { fact, signatoryLines } from '../present/review.js'
 import { countOption, gather } from '../shared-options.js'

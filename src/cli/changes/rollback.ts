@@ -18,7 +18,7 @@ import {
 } from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import { decide, type DecideOptions } from './decide.js'
-import { nextStepTexts } from '../../domain/wording/review/index.js'
+import { nextStepTexts } from '../../domain/rollouts/words/index.js'
 import { afterFirstVerdict } from './first-verdict.js'
 import { proposeChange } from './propose-change.js'
 import { recoveryWaitOption, thenWait, type Awaited } from './wait.js'

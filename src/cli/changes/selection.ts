@@ -11,11 +11,10 @@ import {
   groupLinked,
   groupSameEdits,
   linkedTitle,
-  planBatch,
-  possibleActions,
   whyStranded,
-  type Skipped,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/promotions/index.js'
+import { planBatch, type Skipped } from '../../domain/review/index.js'
+import { possibleActions } from '../../domain/changes/index.js'
 import type { DecisionWord } from '../present/review.js'
 import { gistOf } from '../present/risk.js'
 import type { Session } from '../session.js'

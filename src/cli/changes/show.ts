@@ -9,12 +9,9 @@ import {
   relatedIfKnown,
   type OpenChange,
 } from '../../client/changes/index.js'
-import {
-  shownChecks,
-  shownComments,
-  isRolledBack,
-  whyStranded,
-} from '../../domain/wording/review/index.js'
+import { shownChecks } from '../../domain/checks/index.js'
+import { isRolledBack, shownComments } from '../../domain/changes/index.js'
+import { whyStranded } from '../../domain/promotions/index.js'
 import { plainJson } from '../present/plain-json.js'
 import { riskJson } from '../present/risk.js'
 import { wholeChangeLines } from '../present/change-sheet.js'

@@ -10,7 +10,9 @@ import {
   type ComposedChange,
   type OpenChange,
 } from '../../client/changes/index.js'
-import { setOption, switchBackText, type ShownDiff } from '../../domain/wording/review/index.js'
+import { setOption } from '../../domain/wording/index.js'
+import { switchBackText } from '../../domain/changes/index.js'
+import type { ShownDiff } from '../../domain/differences/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 

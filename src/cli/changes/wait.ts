@@ -8,18 +8,16 @@ import { shortId } from '../../base/short-id.js'
 import { parseTime, timeText } from '../../base/time-text.js'
 import { adoptionIfKnown, hasNoService, readRestrictions } from '../../client/changes/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
-import { stageNumberText } from '../../domain/wording/documents/index.js'
+import { plainWords, stageNumberText } from '../../domain/wording/index.js'
+import { steeringAdvice } from '../../domain/rollbacks/index.js'
 import {
-  steeringAdvice,
   isExplainedByUnits,
   livenessOf,
   nextStepTexts,
-  plainWords,
-  recoveredText,
-  waitsFor,
   waitsForText,
-  shownState,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/rollouts/words/index.js'
+import { recoveredText } from '../../domain/incidents/words/index.js'
+import { shownState, waitsFor } from '../../domain/changes/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import { explain } from '../failure-text.js'
 import { createLog, type Output } from '../output.js'

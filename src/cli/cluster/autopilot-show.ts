@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
-import { plainWords } from '../../domain/wording/review/index.js'
+import { plainWords } from '../../domain/wording/index.js'
 import type { HealingView } from '../../domain/queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { plainJson } from '../present/plain-json.js'

@@ -1,6 +1,6 @@
 /** What `status` offers to a cluster below the newest feature level. */
 import { featureLevelMax } from '../../core/approval/index.js'
-import { raiseCommand } from '../../domain/wording/documents/index.js'
+import { raiseCommand } from '../../domain/wording/index.js'
 
 const gain =
   '`propose --safe-defaults`; the autopilot uses any learner as a standby; security: an emergency is ratified by the rules of its paths, a replaced secret stays replaced, and a promotion looks at its source'

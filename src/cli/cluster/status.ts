@@ -7,12 +7,12 @@ import {
   canLoseText,
   compareStates,
   differentBuildsLines,
-  groupByBuild,
   evaluateCluster,
+  groupByBuild,
   lastBackupText,
   ongoingIncidentsIn,
-  shownCounts,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/cluster-health/index.js'
+import { shownCounts } from '../../domain/changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { Session } from '../session.js'

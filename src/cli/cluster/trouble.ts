@@ -3,14 +3,9 @@ import { groupedBy } from '../../base/grouped-by.js'
 import { firstFew } from '../../base/wording.js'
 import { readTrouble, type TroubleQuery, type TroubleSource } from '../../client/changes/index.js'
 import type { CountersignClient, ReadOptions } from '../../client/api/index.js'
-import {
-  cellName,
-  cellsOf,
-  needsAttention,
-  plainText,
-  serviceHealthText,
-  type Trouble,
-} from '../../domain/wording/review/index.js'
+import { cellName, cellsOf, type Trouble } from '../../domain/trouble/index.js'
+import { needsAttention, serviceHealthText } from '../../domain/services/index.js'
+import { plainText } from '../../domain/wording/index.js'
 import type { ServiceList } from '../../domain/queries/index.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord, type Lines } from '../terminal-text.js'

@@ -7,7 +7,7 @@ import { releasesOf, shortCommit, type DeploymentSource } from '../../domain/dep
 import type { Proposal } from '../../tasks/pipeline-gate/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import { proseHoldsSecret } from '../../domain/risk/index.js'
-import { reviewLimits } from '../../domain/wording/review/index.js'
+import { reviewLimits } from '../../domain/review/index.js'
 import { gitIn } from '../changes/deployment.js'
 import type { CliEnvironment } from '../environment.js'
 import { isCommit } from './clone.js'

@@ -4,7 +4,7 @@ import { decide } from '../changes/decide.js'
 import { proposeOps } from '../changes/propose-change.js'
 import type { OpenSession } from '../command-module.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
-import { keepsRunningText } from '../../domain/wording/documents/index.js'
+import { keepsRunningText } from '../../domain/deployments/words/index.js'
 import { readArtifact, readTarget, targetOption } from './artifact.js'
 
 export function define(command: Command, open: OpenSession): void {

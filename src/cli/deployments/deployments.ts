@@ -20,15 +20,14 @@ import { Reasons } from '../../client/changes/index.js'
 import {
   currentAmong,
   emergencyText,
-  groupWaiting,
-  linkedPlace,
   overtakenWarning,
   overtakerName,
-  withReason,
   type Emergency,
   type MarkedDeployment,
   type MarkedReleases,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/deployments/words/index.js'
+import { groupWaiting, linkedPlace } from '../../domain/promotions/index.js'
+import { withReason } from '../../domain/changes/index.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
 import type { Session } from '../session.js'
 

@@ -10,7 +10,7 @@ import {
   hotfixAllowance,
   noHotfixRuleText,
 } from '../../domain/deployments/index.js'
-import { groupLinked } from '../../domain/wording/review/index.js'
+import { groupLinked } from '../../domain/promotions/index.js'
 import { hotfixPolicy, hotfixPolicyName } from '../../tasks/provisioning/index.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
 import { readGovernance } from '../../client/changes/governed-documents.js'

@@ -1,7 +1,7 @@
 /** Reports a waiting gate's progress in whole lines and only when it changes, because a CI log cannot redraw. */
 import { isOpen } from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
-import { commentLine, waitsFor } from '../../domain/wording/review/index.js'
+import { commentLine, waitsFor } from '../../domain/changes/index.js'
 import { explain } from '../failure-text.js'
 import type { Output } from '../output.js'
 import { nodeWarningLines } from '../present/rollout.js'

@@ -28,7 +28,7 @@ import {
   valueOf,
   type CountersignClient,
 } from '../../client/api/index.js'
-import { plainWords } from '../../domain/wording/review/index.js'
+import { plainWords } from '../../domain/wording/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { findApplyFaults } from '../../domain/risk/index.js'
 import { dryRunJson, foresee, needLines, refusalIn } from '../changes/foresee.js'

@@ -1,7 +1,7 @@
 /** What the replicas of each target say they run, beside what is approved. */
 import { firstFew } from '../../base/wording.js'
 import type { ServiceList } from '../../domain/queries/index.js'
-import { runningByTarget, type RunningAtTarget } from '../../domain/wording/review/index.js'
+import { runningByTarget, type RunningAtTarget } from '../../domain/services/index.js'
 import { sideBySide, table } from '../columns.js'
 import { factTexts } from '../services/tones.js'
 import { escapeLine, type Lines, type Style } from '../terminal-text.js'

@@ -7,7 +7,7 @@ import { incidentStateText } from './incident-report.js'
 import { countOption } from '../shared-options.js'
 import { plainJson } from '../present/plain-json.js'
 import { distanceText } from '../../base/time-text.js'
-import { endedByText, recoveryTimeText, tookText } from '../../domain/wording/review/index.js'
+import { endedByText, recoveryTimeText, tookText } from '../../domain/incidents/words/index.js'
 
 interface Options {
   readonly limit: number

@@ -1,17 +1,21 @@
 import { unitReportsTrigger } from '../../core/approval/index.js'
 import { maxOf, minOf } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
+import { adoptionText, nextStepTexts } from '../../domain/rollouts/words/index.js'
 import {
-  adoptionText,
   endedByText,
   isCleanRollback,
-  nextStepTexts,
   measuredText,
-  plainWords,
   recoveredText,
   triggerText,
-} from '../../domain/wording/review/index.js'
-import { sparkline, type Evidence, type EvidenceSource } from '../../domain/incidents/index.js'
+} from '../../domain/incidents/words/index.js'
+import { plainWords } from '../../domain/wording/index.js'
+import {
+  rollbackHarmText,
+  sparkline,
+  type Evidence,
+  type EvidenceSource,
+} from '../../domain/incidents/index.js'
 import type { Adoption, Straggler } from '../../domain/rollouts/index.js'
 import { fact } from '../present/review.js'
 import { stragglerCells, stragglerLines } from '../present/stragglers.js'
@@ -19,7 +23,6 @@ import { valueText } from './signals.js'
 import { table } from '../columns.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, lengthText, timeText } from '../../base/time-text.js'
-import { rollbackHarmText } from '../../domain/wording/documents/index.js'
 import {
   describeTimeline,
   type IncidentSummary,

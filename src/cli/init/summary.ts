@@ -7,7 +7,7 @@ import {
   reporterId,
   requestLine,
 } from '../../tasks/provisioning/index.js'
-import { keyKindText } from '../../domain/wording/documents/index.js'
+import { keyKindText } from '../../domain/governance/index.js'
 import { genesisLines, loginLines, personLines } from '../present/genesis-sheet.js'
 import { escapeLine, flatLines, shellWord } from '../terminal-text.js'
 import {

@@ -13,7 +13,7 @@ import {
   type PublicFiles,
 } from '../../client/api/index.js'
 import { signRequest, type MemberInvitation } from '../../client/api/invitations/index.js'
-import { nodeCode } from '../../domain/wording/review/index.js'
+import { nodeCode } from '../../domain/review/index.js'
 import { readDocument } from '../../domain/formats/index.js'
 import {
   decodeNodeRequest,

@@ -14,7 +14,7 @@ import {
   signRequest,
   type MemberInvitation,
 } from '../../client/api/invitations/index.js'
-import { recipientCode } from '../../domain/wording/review/index.js'
+import { recipientCode } from '../../domain/review/index.js'
 import { readTextFile } from '../../domain/formats/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import { readKeyFile } from '../../core/signing/key-file.js'

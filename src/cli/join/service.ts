@@ -21,7 +21,7 @@ import {
   type RequestContent,
   type Terms,
 } from '../../client/api/invitations/index.js'
-import { recipientCode } from '../../domain/wording/review/index.js'
+import { recipientCode } from '../../domain/review/index.js'
 import { readTextFile } from '../../domain/formats/index.js'
 import { makeKeyRequest } from '../../tasks/provisioning/index.js'
 import { shortCode, type AsyncSigner } from '../../core/signing/index.js'

@@ -1,5 +1,5 @@
 /** Breaks a line of a value where the terminal would break it inside a number. Other lines are left to the terminal. */
-import { numbersIn } from '../../domain/wording/review/index.js'
+import { numbersIn } from '../../domain/wording/index.js'
 import { widthOf, withoutColours } from './width.js'
 
 /** Says that the line above goes on, with nothing in between. No line of a value or a diff starts like this. */

@@ -13,7 +13,7 @@ import {
   type ClusterNode,
   type ProposedOp,
 } from '../../client/api/index.js'
-import { nodeCode } from '../../domain/wording/review/index.js'
+import { nodeCode } from '../../domain/review/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import {
   nodePath,

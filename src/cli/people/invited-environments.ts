@@ -2,7 +2,7 @@
 import { isId, type Rule } from '../../core/approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import { invitationLimits } from '../../client/api/invitations/index.js'
-import { Environments } from '../../domain/wording/documents/index.js'
+import { Environments } from '../../domain/environments/index.js'
 
 export interface InvitedEnvironment {
   readonly id: string

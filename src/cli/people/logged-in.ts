@@ -8,7 +8,7 @@ import {
   type OpenedLoginRequest,
 } from '../../client/api/invitations/index.js'
 import { loadLoginCheck } from '../../client/changes/index.js'
-import { accountsOfLogin, type Confirmed } from '../../domain/wording/review/index.js'
+import { accountsOfLogin, type Confirmed } from '../../domain/logins/index.js'
 import type { Session } from '../session.js'
 import { plainCode } from './invited.js'
 

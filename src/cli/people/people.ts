@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { isTrialKey, type Person, type PersonKey } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { keyKindText } from '../../domain/wording/documents/index.js'
+import { keyKindText } from '../../domain/governance/index.js'
 import type { KeyStanding } from '../../domain/queries/index.js'
 import { shownKeyState } from '../../tasks/people/index.js'
 import type { OpenSession } from '../command-module.js'

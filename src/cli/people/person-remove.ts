@@ -1,5 +1,5 @@
 import type { CountersignClient } from '../../client/api/index.js'
-import { accountOfEmail } from '../../domain/wording/review/index.js'
+import { accountOfEmail } from '../../domain/logins/index.js'
 import type { Command } from 'commander'
 import type { Genesis, Person } from '../../core/approval/index.js'
 import { findLeaverSecrets } from '../../tasks/secret-exposure/index.js'

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import type { Person } from '../../core/approval/index.js'
-import { keyKindText } from '../../domain/wording/documents/index.js'
+import { keyKindText } from '../../domain/governance/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { table } from '../columns.js'

@@ -1,6 +1,6 @@
 import { shortId } from '../../base/short-id.js'
 import { WhatIf, type AffectedChange } from '../../client/changes/index.js'
-import { outlookText } from '../../domain/wording/review/index.js'
+import { outlookText } from '../../domain/changes/index.js'
 import type { GovernanceSnapshot } from '../../domain/queries/index.js'
 import type { Session } from '../session.js'
 import { cut, table } from '../columns.js'

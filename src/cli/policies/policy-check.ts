@@ -24,7 +24,7 @@ import { rolloutRemarks, type PolicyRemark } from './rollout-remarks.js'
 import { ignoring, unlessRefused, usage, withAdvice } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
-import { isSameWritten } from '../../domain/wording/review/index.js'
+import { isSameWritten } from '../../domain/differences/index.js'
 import { adviceOnGroupOfRule } from '../people/missing-group.js'
 import { checkOrigin } from './printed-policy.js'
 

@@ -9,7 +9,7 @@ import {
 } from '../../core/approval/index.js'
 import { counted } from '../../base/wording.js'
 import { readLevel } from '../../client/api/index.js'
-import { plainWords } from '../../domain/wording/review/index.js'
+import { plainWords } from '../../domain/wording/index.js'
 import type { GovernanceSnapshot } from '../../domain/queries/index.js'
 import type { AffectedChange } from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'

@@ -2,7 +2,7 @@
 import { Document, visit } from 'yaml'
 import { failure, ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { revealingJson } from '../../domain/wording/review/index.js'
+import { revealingJson } from '../../domain/wording/index.js'
 import { canonicalText, type Json } from '../../core/signing/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'

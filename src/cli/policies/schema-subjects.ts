@@ -11,7 +11,7 @@ import {
   type StoredFile,
 } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { warnOfIdleParts } from '../../domain/wording/documents/index.js'
+import { warnOfIdleParts } from '../../domain/governance/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import type { Json } from '../../core/signing/index.js'
 import type { Session } from '../session.js'

@@ -1,6 +1,6 @@
 /** Who runs a change, for the terminal. */
 import { timeText } from '../../base/time-text.js'
-import { adoptionText, livenessOf } from '../../domain/wording/review/index.js'
+import { adoptionText, livenessOf } from '../../domain/rollouts/words/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import type { Style } from '../terminal-text.js'
 

@@ -2,9 +2,8 @@
 import { shortId } from '../../base/short-id.js'
 import { openEvidence } from '../../client/api/index.js'
 import { unitReportsTrigger } from '../../core/approval/index.js'
-import { readEvidence } from '../../domain/incidents/index.js'
+import { quotedCounts, readEvidence } from '../../domain/incidents/index.js'
 import type { IncidentView } from '../../domain/queries/index.js'
-import { quotedCounts } from '../../domain/wording/documents/index.js'
 import { escapeLine } from '../terminal-text.js'
 
 /** Returns the counts of requests on which the rollback rests, if it rests on any. */

@@ -1,29 +1,27 @@
 import { isOpen, isStandingPath, restoreId } from '../../core/approval/index.js'
-import { keepsRunningText } from '../../domain/wording/documents/index.js'
+import { keepsRunningText } from '../../domain/deployments/words/index.js'
 import { shortId } from '../../base/short-id.js'
+import { findingsOfChecks } from '../../domain/checks/index.js'
+import { findingsOfMarks, rulesText, splitIntoFiles } from '../../domain/review/index.js'
+import { findSourceFailure, linkText, stoodSentences } from '../../domain/promotions/index.js'
 import {
-  findingsOfChecks,
-  findingsOfMarks,
-  linkText,
   nextStepTexts,
   quotedText,
-  revokedKeyText,
-  rulesText,
-  shownReport,
-  findSourceFailure,
-  splitIntoFiles,
-  stoodSentences,
-  verifiedComment,
   waitsForText,
   waivedStageText,
   waiverNeedsText,
   waiverText,
+} from '../../domain/rollouts/words/index.js'
+import {
+  isRolledBack,
+  revokedKeyText,
+  shownReport,
+  shownState,
+  verifiedComment,
   whyNotCounted,
   whyRulesApply,
-  isRolledBack,
-  shownState,
-  findingsOfTrials,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/changes/index.js'
+import { findingsOfTrials } from '../../domain/trials/index.js'
 import type {
   ActionView,
   ChangeView,

@@ -1,15 +1,15 @@
 import {
   checkLabel,
-  readFindings,
-  writeFinding,
   checkPhrase,
-  plainText,
+  readFindings,
   resultPhrase,
-  checksBesideTrials,
+  writeFinding,
   type CheckFinding,
   type ShownCheck,
   type ShownResult,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/checks/index.js'
+import { plainText } from '../../domain/wording/index.js'
+import { checksBesideTrials } from '../../domain/trials/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 

@@ -1,7 +1,7 @@
 /** Renders values as text. Values are untrusted, so everything is escaped. */
 import { epochStartIndex } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { contentLine, valueLines } from '../../domain/wording/review/index.js'
+import { contentLine, valueLines } from '../../domain/differences/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import type { EntryContent } from '../../core/state-machine/index.js'
 import type { Detail } from '../output.js'

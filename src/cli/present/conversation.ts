@@ -1,6 +1,6 @@
 /** The comments on a change. Each line of a text is quoted, so that a comment cannot pose as the sheet around it. */
 import { timeText } from '../../base/time-text.js'
-import { verifiedComment } from '../../domain/wording/review/index.js'
+import { verifiedComment } from '../../domain/changes/index.js'
 import type { ChangeView, CommentView } from '../../domain/queries/index.js'
 import { escapeLine, escapeLines, type Style } from '../terminal-text.js'
 

@@ -1,13 +1,13 @@
 /** Renders the lines of a comparison, with its changed words marked. */
 import {
   compareValues,
-  isOfCheck,
-  placeFindings,
-  reviewLimits,
   type ContentDifference,
   type DiffLine,
-} from '../../domain/wording/review/index.js'
-import type { Sentence } from '../../domain/wording/documents/index.js'
+} from '../../domain/differences/index.js'
+import { isOfCheck } from '../../domain/checks/index.js'
+import { placeFindings } from '../../domain/risk/words/index.js'
+import { reviewLimits } from '../../domain/review/index.js'
+import type { Sentence } from '../../domain/wording/index.js'
 import type { Finding } from '../../domain/risk/index.js'
 import type { Detail } from '../output.js'
 import stringWidth from '../string-width.cjs'

@@ -10,26 +10,28 @@ import {
 import { timeText } from '../../base/time-text.js'
 import {
   approvedImages,
-  compareContents,
-  exactLine,
-  fieldLines,
   hasFields,
-  isOfCheck,
-  isSameWritten,
-  isShownAsDiff,
   planDiff,
   releaseContext,
-  retypedText,
   sentencesOf,
   shownRelease,
   splitIntoFiles,
   unverifiedReleaseText,
+  type RevisionDifference,
+} from '../../domain/review/index.js'
+import {
+  compareContents,
+  exactLine,
+  fieldLines,
+  isSameWritten,
+  retypedText,
   unverifiedText,
   wholeContent,
-  type RevisionDifference,
   type ShownDiff,
   type WrittenContent,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/differences/index.js'
+import { isOfCheck } from '../../domain/checks/index.js'
+import { isShownAsDiff } from '../../domain/changes/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { contentLine, type Content } from './content.js'

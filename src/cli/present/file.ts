@@ -2,12 +2,12 @@
 import { isLayoutPath } from '../../core/approval/index.js'
 import {
   foldFile,
-  isOfCheck,
   splitIntoFiles,
   summarizeFile,
-  type ShownDiff,
   type ShownFile,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/review/index.js'
+import { isOfCheck } from '../../domain/checks/index.js'
+import type { ShownDiff } from '../../domain/differences/index.js'
 import type { Finding } from '../../domain/risk/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, type Style } from '../terminal-text.js'

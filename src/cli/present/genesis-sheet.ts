@@ -1,7 +1,9 @@
 /** Renders every part of a genesis file that has an effect, since founders agree to all of it by comparing one code. */
 import type { Genesis, Person, PersonKey } from '../../core/approval/index.js'
-import { describeLogin, keyKindText } from '../../domain/wording/documents/index.js'
-import { needText, nodeCode, valueLines } from '../../domain/wording/review/index.js'
+import { describeLogin, keyKindText } from '../../domain/governance/index.js'
+import { needText } from '../../domain/changes/index.js'
+import { nodeCode } from '../../domain/review/index.js'
+import { valueLines } from '../../domain/differences/index.js'
 import { shortCode, type Json } from '../../core/signing/index.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'

@@ -3,7 +3,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { isFolderGlob, isId, type KeyUse } from '../../core/approval/index.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import { invitedPerson, servicePath, withRecipient } from '../../client/api/invitations/index.js'
-import { newKeyCheck, recipientCode, type ShownDiff } from '../../domain/wording/review/index.js'
+import { newKeyCheck, recipientCode } from '../../domain/review/index.js'
+import type { ShownDiff } from '../../domain/differences/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 
 /** Returns undefined for any other diff. The documents are rebuilt from what is shown, so no field can hide. */

@@ -3,7 +3,7 @@ import {
   isProgressKnown,
   roleWord,
   type ClusterVerdict,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/cluster-health/index.js'
 import type { PeerStatusView, StatusView } from '../../client/api/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 

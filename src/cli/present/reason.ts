@@ -1,4 +1,4 @@
-import { reasonLine } from '../../domain/wording/review/index.js'
+import { reasonLine } from '../../domain/changes/index.js'
 import { escapeLine } from '../terminal-text.js'
 
 /** One line for a reason in a list, or none if the title already says it. `show` has the whole text. */

@@ -1,6 +1,7 @@
 /** What has become of a change or a value, and what waits for it. */
 import type { RelatedChange } from '../../domain/queries/index.js'
-import { plainText, relatedLines } from '../../domain/wording/review/index.js'
+import { plainText } from '../../domain/wording/index.js'
+import { relatedLines } from '../../domain/review/index.js'
 import type { Style } from '../terminal-text.js'
 
 export function relatedChangeLines(

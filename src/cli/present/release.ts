@@ -6,8 +6,8 @@ import {
   type ShownField,
   type ShownObject,
   type ShownRelease,
-  type SourceFact,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/review/index.js'
+import type { SourceFact } from '../../domain/deployments/words/index.js'
 import type { Style } from '../terminal-text.js'
 import { differenceLines } from './diff-rows.js'
 

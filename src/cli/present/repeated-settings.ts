@@ -4,7 +4,8 @@
  */
 import { isLayoutPath } from '../../core/approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import { isSameWritten, type ShownDiff, type ShownFile } from '../../domain/wording/review/index.js'
+import { isSameWritten, type ShownDiff } from '../../domain/differences/index.js'
+import type { ShownFile } from '../../domain/review/index.js'
 
 export interface Repeated {
   /** The prefix of the file in which they stand. */

@@ -1,5 +1,5 @@
 /** The requests with and without a change, for the terminal. */
-import { requestFindingText, requestRows, requestTones } from '../../domain/wording/review/index.js'
+import { requestFindingText, requestRows, requestTones } from '../../domain/rollouts/words/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import { table } from '../columns.js'
 import type { Style } from '../terminal-text.js'

@@ -6,14 +6,13 @@ import {
   newNodeCheck,
   newRecipientCheck,
   originTerms,
-  plainText,
   signatoryText,
-  trialWarning,
-  type ShownTrial,
   type questions,
   type ShownSignatory,
   type Term,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/review/index.js'
+import { plainText } from '../../domain/wording/index.js'
+import { trialWarning, type ShownTrial } from '../../domain/trials/index.js'
 import { startWarningGist } from '../../domain/risk/index.js'
 import type { Reason } from '../../domain/risk/models/index.js'
 import { shortCode } from '../../core/signing/index.js'

@@ -7,15 +7,14 @@ import { openReport } from '../../client/api/index.js'
 import {
   basisFacts,
   briefVerdictText,
-  repeats,
-  sentencesOf,
   severityText,
-  shownReport,
   signedLabel,
   signedRating,
   unevaluatedTexts,
   verdictText,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/risk/words/index.js'
+import { repeats, sentencesOf } from '../../domain/review/index.js'
+import { shownReport } from '../../domain/changes/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import {
   readReport,

@@ -3,24 +3,29 @@ import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
   curedText,
-  describeRollback,
   forecastTexts,
   isExplainedByUnits,
   nextStagePhrase,
-  plainText,
-  plainWords,
-  renderPhrase,
-  rollbackNeedsText,
   rolloutPhrase,
   selectionText,
   stageText,
-  timingText,
-  ungrantedPlanText,
   waiverNeedsText,
-  type Phrase,
   type RolloutProgress,
-} from '../../domain/wording/review/index.js'
-import { isTrueCopyText, stageNumberText } from '../../domain/wording/documents/index.js'
+} from '../../domain/rollouts/words/index.js'
+import {
+  describeRollback,
+  rollbackNeedsText,
+  ungrantedPlanText,
+} from '../../domain/rollbacks/index.js'
+import {
+  plainText,
+  plainWords,
+  renderPhrase,
+  stageNumberText,
+  type Phrase,
+} from '../../domain/wording/index.js'
+import { timingText } from '../../domain/changes/index.js'
+import { isTrueCopyText } from '../../domain/governance/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import type {
   ChangeView,

@@ -6,7 +6,7 @@ import {
   type Line,
   type Rule,
 } from '../../core/approval/index.js'
-import { signersText } from '../../domain/wording/documents/index.js'
+import { signersText } from '../../domain/wording/index.js'
 
 type RuleFact = readonly [name: string, text: string]
 

@@ -2,11 +2,7 @@
 import { isOfDrill } from '../../core/approval/index.js'
 import { timeText } from '../../base/time-text.js'
 import type { Reviewed } from '../../client/changes/index.js'
-import {
-  clusterText,
-  signatoryText,
-  type ShownSignatory,
-} from '../../domain/wording/review/index.js'
+import { clusterText, signatoryText, type ShownSignatory } from '../../domain/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { codeLines, codeText, signatoryLines } from './review.js'

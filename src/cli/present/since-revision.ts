@@ -8,7 +8,7 @@ import {
   earlierDecision,
   isSameContent,
   type RevisionDifference,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/review/index.js'
 import type { Style } from '../terminal-text.js'
 import { revisionDifferenceLines } from './diff.js'
 

@@ -3,14 +3,14 @@ import { pathsOfStanding } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { firstFew } from '../../base/wording.js'
-import { renewalCommand } from '../../domain/wording/documents/index.js'
+import { renewalCommand } from '../../domain/wording/index.js'
 import {
   endText,
+  isStandingValid,
   keptText,
   standingStateText,
   standingWarning,
-  isStandingValid,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/changes/index.js'
 import type { ChangeView, EndView, StandingList, StandingView } from '../../domain/queries/index.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 

@@ -9,23 +9,22 @@ import { machineText } from '../../base/refusals/machine-texts.js'
 import { isText } from '../../base/refusals/read-texts.js'
 import { shortId } from '../../base/short-id.js'
 import { listOf, textOf } from '../../base/unknown-json.js'
+import { checkAdvice, isCheckObstacle } from '../../domain/checks/index.js'
 import {
-  checkAdvice,
   groupApprovals,
-  isCheckObstacle,
   lacksApprovals,
   nextEventPhrase,
-  plainText,
-  plainWords,
   rejectersOf,
-  shownTrials,
-  steeringAdvice,
-  undoAdvice,
   whyRulesApply,
+} from '../../domain/changes/index.js'
+import { plainText, plainWords } from '../../domain/wording/index.js'
+import {
   checksBesideTrials,
   hasFailedTrial,
+  shownTrials,
   trialAdvice,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/trials/index.js'
+import { steeringAdvice, undoAdvice } from '../../domain/rollbacks/index.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
 import type { ChangeView, Explanation, ReviewSummary } from '../../domain/queries/index.js'
 import type { Detail } from '../output.js'

@@ -1,5 +1,5 @@
 import { timeText } from '../../base/time-text.js'
-import { stragglerStateText } from '../../domain/wording/review/index.js'
+import { stragglerStateText } from '../../domain/rollouts/words/index.js'
 import type { Straggler } from '../../domain/rollouts/index.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'

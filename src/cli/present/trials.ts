@@ -2,14 +2,14 @@ import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
 import {
   foldTrials,
-  shownSimulations,
   shownTrials,
   trialSummaryText,
   trialsUnfoldedMax,
-  writeFinding,
   type ShownTrial,
   type TrialRow,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/trials/index.js'
+import { shownSimulations } from '../../domain/flags/words/index.js'
+import { writeFinding } from '../../domain/checks/index.js'
 import type { ChangeSummary, ChangeView } from '../../domain/queries/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'

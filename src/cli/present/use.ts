@@ -1,12 +1,10 @@
 /** Says what it means that a proposal uses a standing approval. */
 import type { ProposeBody } from '../../core/approval/index.js'
 import { isChoice, type NamedStanding } from '../../client/changes/index.js'
-import {
-  flagSentencesOf,
-  stageText,
-  type ShownDiff,
-  arrivalTexts,
-} from '../../domain/wording/review/index.js'
+import { flagSentencesOf } from '../../domain/review/index.js'
+import { stageText } from '../../domain/rollouts/words/index.js'
+import type { ShownDiff } from '../../domain/differences/index.js'
+import { arrivalTexts } from '../../domain/changes/index.js'
 import type { PreviewView } from '../../domain/queries/index.js'
 import type { Detail } from '../output.js'
 import type { Style } from '../terminal-text.js'

@@ -10,7 +10,7 @@ import { CountersignError } from '../../base/errors.js'
 import { guardProcess } from '../../base/process-signals.js'
 import { jsonBytes, textBytes } from '../../base/text.js'
 import type { ReceiptLevel, Trust } from '../../core/audit/receipt/index.js'
-import { escapeLines } from '../../domain/wording/review/index.js'
+import { escapeLines } from '../../domain/wording/index.js'
 import {
   checkNamedFile,
   trustInGenesis,

@@ -2,7 +2,7 @@
 import { maxOf } from '../../base/lists.js'
 import { distanceText } from '../../base/time-text.js'
 import { counted, firstFew } from '../../base/wording.js'
-import { cellFacts, environmentText, needsAttention } from '../../domain/wording/review/index.js'
+import { cellFacts, environmentText, needsAttention } from '../../domain/services/index.js'
 import type { ServiceCell, ServiceList } from '../../domain/queries/index.js'
 import { sideBySide, table } from '../columns.js'
 import { wrap } from '../layout/wrap.js'

@@ -4,21 +4,19 @@ import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { counted, firstFew } from '../../base/wording.js'
-import { renewalCommand } from '../../domain/wording/documents/index.js'
+import { plainText, renewalCommand } from '../../domain/wording/index.js'
 import { maskSecrets } from '../../tasks/file-sync/index.js'
 import {
   cellFacts,
   environmentText,
   needsAttention,
-  plainText,
-  quotedText,
-  switchWarning,
   unitArtifactText,
   unitStateText,
   unitStateTones,
   unitValuesPhrase,
-  wordText,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/services/index.js'
+import { quotedText, wordText } from '../../domain/rollouts/words/index.js'
+import { switchWarning } from '../../domain/changes/index.js'
 import type {
   NamedChange,
   ServiceCell,

@@ -1,11 +1,11 @@
 import {
   healthReasonText,
-  renderPhrase,
   serviceHealthText,
   serviceHealthTones,
   type CellFact,
   type ServiceTone,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/services/index.js'
+import { renderPhrase } from '../../domain/wording/index.js'
 import type { ServiceCell } from '../../domain/queries/index.js'
 import type { Style } from '../terminal-text.js'
 

@@ -14,7 +14,7 @@ import {
   type SpellingDoubt,
   type Traced,
 } from '../../tasks/file-sync/index.js'
-import { writerName } from '../../domain/wording/review/index.js'
+import { writerName } from '../../domain/review/index.js'
 import { diffLines, namesOf } from '../present/diff.js'
 import { mayAsk, type Session } from '../session.js'
 import { gather } from '../shared-options.js'

@@ -22,8 +22,9 @@ import {
   wholeSecretsText,
   type FileComparison,
 } from '../../tasks/file-sync/index.js'
-import { deliveredEdits, withEffects, withSurroundings } from '../../domain/wording/review/index.js'
-import { knownValueOf, layoutEffects } from '../../domain/wording/documents/index.js'
+import { deliveredEdits, withEffects } from '../../domain/review/index.js'
+import { withSurroundings } from '../../domain/differences/index.js'
+import { knownValueOf, layoutEffects } from '../../domain/layouts/index.js'
 import { addPlacingOptions, placingOf, readPlace, type PlacingOptions } from './placing-options.js'
 import { failIfUnreadable, findUnreadable } from '../values/unreadable.js'
 import { warnOfStoredSecrets } from './stored-secrets.js'

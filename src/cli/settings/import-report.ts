@@ -30,13 +30,9 @@ import { previewLines, shownFindings, gistIn } from '../present/risk.js'
 import { nodeWarningLines } from '../present/rollout.js'
 import type { Session } from '../session.js'
 import { escapeLine, flatLines } from '../terminal-text.js'
-import {
-  findingsOfMarks,
-  overwriteMarks,
-  needText,
-  fieldTerms,
-  plainText,
-} from '../../domain/wording/review/index.js'
+import { fieldTerms, findingsOfMarks, overwriteMarks } from '../../domain/review/index.js'
+import { needText } from '../../domain/changes/index.js'
+import { plainText } from '../../domain/wording/index.js'
 import { writerLines } from './choose-side.js'
 
 export interface ImportReport {

@@ -6,20 +6,12 @@ import type { OpenChange } from '../../client/changes/index.js'
 import { codeBlock, forgeLimits, type Report } from '../../tasks/pull-requests/forge/index.js'
 import { maskSecrets, pathsWithSecrets } from '../../tasks/file-sync/index.js'
 import { openReport } from '../../client/api/index.js'
-import {
-  briefVerdictText,
-  editNeighbours,
-  findingsOfChecks,
-  findingsOfMarks,
-  lackingText,
-  lacksApprovals,
-  severityText,
-  shownReport,
-  signedLabel,
-  findingsOfTrials,
-  speaksAgainst,
-  trialGist,
-} from '../../domain/wording/review/index.js'
+import { briefVerdictText, severityText, signedLabel } from '../../domain/risk/words/index.js'
+import { editNeighbours } from '../../domain/differences/index.js'
+import { findingsOfChecks } from '../../domain/checks/index.js'
+import { findingsOfMarks } from '../../domain/review/index.js'
+import { lackingText, lacksApprovals, shownReport } from '../../domain/changes/index.js'
+import { findingsOfTrials, speaksAgainst, trialGist } from '../../domain/trials/index.js'
 import { readReport, startWarningGist } from '../../domain/risk/index.js'
 import { shortCode, type Json } from '../../core/signing/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'

@@ -16,8 +16,8 @@ import {
   type ComposedChange,
 } from '../../client/changes/index.js'
 import { signAsync } from '../../client/api/index.js'
-import { plainWords } from '../../domain/wording/review/index.js'
-import { standingText } from '../../domain/wording/documents/index.js'
+import { plainWords } from '../../domain/wording/index.js'
+import { standingText } from '../../domain/governance/index.js'
 import { putDocument } from '../../client/changes/governed-documents.js'
 import { dryRunJson, foresee, refusalIn } from '../changes/foresee.js'
 import { failureJson } from '../output.js'

@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { openStates } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, StatusView } from '../../client/api/index.js'
-import { evaluateCluster } from '../../domain/wording/review/index.js'
+import { evaluateCluster } from '../../domain/cluster-health/index.js'
 import type { ChangeListed, ChangeView, IncidentSummary } from '../../domain/queries/index.js'
 
 /** More would not fit on a screen. */

@@ -7,12 +7,9 @@ import { lagText, roleText, verdictLines } from '../present/node-health.js'
 import { ratificationText, stateText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
 import { distanceText, timeText, elapsedText } from '../../base/time-text.js'
-import {
-  evaluateCluster,
-  lastBackupText,
-  tookText,
-  shownState,
-} from '../../domain/wording/review/index.js'
+import { evaluateCluster, lastBackupText } from '../../domain/cluster-health/index.js'
+import { tookText } from '../../domain/incidents/words/index.js'
+import { shownState } from '../../domain/changes/index.js'
 import {
   leaderStatus,
   newestStatus,

@@ -5,7 +5,7 @@ import { badInput, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { valueOf, type CountersignClient } from '../../client/api/index.js'
 import { SecretOpener } from '../../client/api/secrets/secret-opener.js'
-import { stageNumberText } from '../../domain/wording/documents/index.js'
+import { stageNumberText } from '../../domain/wording/index.js'
 import {
   layoutPathsOver,
   withoutFilledMappings,

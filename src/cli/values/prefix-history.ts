@@ -14,7 +14,7 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { readServiceNames } from './service-names.js'
 import { warnOfUnreadable } from './unreadable.js'
-import { isRolledBack } from '../../domain/wording/review/index.js'
+import { isRolledBack } from '../../domain/changes/index.js'
 
 export async function showPrefixHistory(
   session: Session,

@@ -15,9 +15,9 @@ import type { EntryView } from '../../domain/queries/index.js'
 import type { Json } from '../../core/signing/index.js'
 import type { WrittenPath } from '../../core/state-machine/index.js'
 import { markSealed } from './secrets/sealed-mark.js'
-import type { CurrentEntries } from '../../domain/wording/review/index.js'
+import type { CurrentEntries } from '../../domain/changes/index.js'
 import type { CountersignClient, ReadOptions } from './types.js'
-import { levelTooLow, supportedLevel } from '../../domain/wording/documents/index.js'
+import { levelTooLow, supportedLevel } from '../../domain/wording/index.js'
 
 /**
  * Reads the latest write of each path, even if it is not fully rolled out. In a restored cluster `base` also has the

@@ -13,21 +13,18 @@ import {
   layoutEffects,
   readAround,
   type Question,
-} from '../../domain/wording/documents/index.js'
+} from '../../domain/layouts/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import { withNamedMembers } from './named-members.js'
 import { entriesAt } from './current-entries.js'
 import {
   claimOf,
-  deliveredEdits,
-  planDiff,
-  withDoubt,
-  withEffects,
   withSurroundings,
   type ClaimedDiff,
   type Neighbour,
   type ShownDiff,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/differences/index.js'
+import { deliveredEdits, planDiff, withDoubt, withEffects } from '../../domain/review/index.js'
 import type { CountersignClient } from './types.js'
 import { groupedBy } from '../../base/grouped-by.js'
 

@@ -53,7 +53,7 @@ export {
   openComment,
   openRevision,
   type OpenedRevision,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/changes/index.js'
 export { readCurrent } from './current-entries.js'
 export { Reasons } from './proposals/reasons.js'
 export { rebaseLayouts } from './proposals/rebase-layouts.js'

@@ -21,7 +21,7 @@ export {
   type OpenedCheckResult,
   type OpenedRevision,
   type OpenedRisk,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/changes/index.js'
 export { kindOfPaths, readCurrent, readLevel, valueOf } from './current-entries.js'
 export {
   composeAck,

@@ -60,7 +60,7 @@ import {
 import { checkArgument } from './arguments/check-argument.js'
 import * as forms from './arguments/forms.js'
 import { kindOfPaths } from './current-entries.js'
-import { openRevision, openRisk, type OpenedRevision } from '../../domain/wording/review/index.js'
+import { openRevision, openRisk, type OpenedRevision } from '../../domain/changes/index.js'
 import { messageLifeMs } from './signing-time.js'
 import type { SignedMessage } from './types.js'
 

@@ -8,7 +8,7 @@ import {
   groupMembers,
   type ClaimedDiff,
   type ShownDiff,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/differences/index.js'
 import type { CountersignClient } from './types.js'
 
 const groupsPrefix = '/sys/groups/'

@@ -6,7 +6,7 @@ import type { Path } from '../../core/approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import type { EntryView } from '../../domain/queries/index.js'
-import type { ClaimedDiff, ShownDiff } from '../../domain/wording/review/index.js'
+import type { ClaimedDiff, ShownDiff } from '../../domain/differences/index.js'
 import type { CountersignClient } from './types.js'
 import { groupedBy } from '../../base/grouped-by.js'
 

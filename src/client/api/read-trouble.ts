@@ -20,16 +20,16 @@ import {
   cellsOf,
   explainTrouble,
   isUnwellCell,
-  openChange,
   recentHours,
-  valueIn,
   type ChangeFacts,
   type Circumstances,
   type NamedCell,
   type RecentEvent,
   type Trouble,
   type TroubleFacts,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/trouble/index.js'
+import { openChange } from '../../domain/review/index.js'
+import { valueIn } from '../../domain/differences/index.js'
 import type { CountersignClient } from './types.js'
 
 /** The terminal reads over gRPC, and the page over HTTP. */

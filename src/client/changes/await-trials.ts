@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { isOpen } from '../../core/approval/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import type { CountersignClient } from '../api/index.js'
-import { shownTrials, trialGist } from '../../domain/wording/review/index.js'
+import { shownTrials, trialGist } from '../../domain/trials/index.js'
 
 const waitMsMax = 10_000
 const pauseMs = { step: 100, most: 500 }

@@ -12,8 +12,8 @@ import {
   type NamedStanding,
   type ClusterReads,
 } from '../api/internal.js'
-import { renewalCommand } from '../../domain/wording/documents/index.js'
-import { escapeSentence, unusableText } from '../../domain/wording/review/index.js'
+import { escapeSentence, renewalCommand } from '../../domain/wording/index.js'
+import { unusableText } from '../../domain/changes/index.js'
 import type { Author, ChangeRequest } from './change-request.js'
 import { composeChange, type ComposedChange } from './compose-change.js'
 import { withCurrentFlags } from './flag-words.js'

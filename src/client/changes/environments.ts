@@ -4,7 +4,7 @@ import { badInput } from '../../base/failures.js'
 import type { DiffView, EntryView } from '../../domain/queries/index.js'
 import type { CountersignClient } from '../api/index.js'
 import type { readPolicies } from '../api/internal.js'
-import { isSameWritten } from '../../domain/wording/review/index.js'
+import { isSameWritten } from '../../domain/differences/index.js'
 
 /** Two prefixes that end with a slash, or two paths. */
 export interface Environments {

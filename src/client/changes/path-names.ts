@@ -1,6 +1,6 @@
 /** Names the first few of many paths in one escaped line. */
 import { firstFew } from '../../base/wording.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 
 const namesMax = 10
 

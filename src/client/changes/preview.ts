@@ -8,7 +8,8 @@ import {
   type Preview,
   type Read,
 } from '../api/index.js'
-import { isSameWritten, timelyResult, type ShownDiff } from '../../domain/wording/review/index.js'
+import { isSameWritten, type ShownDiff } from '../../domain/differences/index.js'
+import { timelyResult } from '../../domain/changes/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 

@@ -18,15 +18,14 @@ import {
   type ClusterReads,
   type PreviousVersion,
 } from '../api/internal.js'
+import { compareWithCurrent, openChange } from '../../domain/review/index.js'
 import {
-  compareWithCurrent,
   diffRollbackPlan,
   isDescribed,
   isShownAsDiff,
-  openChange,
   type Objection,
-  type RollbackWrites,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/changes/index.js'
+import type { RollbackWrites } from '../../domain/rollbacks/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import { withLoginVerdict } from './login-review.js'
 import { readSourceUnits } from './read-units.js'

@@ -2,7 +2,9 @@ import { definedFields } from '../../base/defined-fields.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import type { CountersignClient } from '../api/index.js'
-import { isWorthShowing, recoveredText, isRolledBack } from '../../domain/wording/review/index.js'
+import { isWorthShowing } from '../../domain/rollouts/words/index.js'
+import { recoveredText } from '../../domain/incidents/words/index.js'
+import { isRolledBack } from '../../domain/changes/index.js'
 import { adoptionIfKnown } from './adoption-if-known.js'
 
 export interface UnitsOfChange {

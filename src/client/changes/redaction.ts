@@ -20,11 +20,11 @@ import { counted, firstFew } from '../../base/wording.js'
 import type { ChangeSummary, ChangeView, EntryView } from '../../domain/queries/index.js'
 import {
   isSameWritten,
-  openRevision,
   valueIn,
   writtenAt,
   type WrittenContent,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/differences/index.js'
+import { openRevision } from '../../domain/changes/index.js'
 import { entriesAt, type ClusterReads } from '../api/internal.js'
 import type { ChangeRequest } from './change-request.js'
 import { readRedactions } from './restrictions.js'

@@ -1,7 +1,7 @@
 /** Those who asked a pipeline for a change, and who therefore cannot approve it. */
 import { CountersignError } from '../../base/errors.js'
 import { withAdvice } from '../../base/failures.js'
-import { plainWords } from '../../domain/wording/review/index.js'
+import { plainWords } from '../../domain/wording/index.js'
 
 export interface Requesters {
   /** The accounts to put into the proposal. */

@@ -1,7 +1,7 @@
 /** Finds the secrets that a change replaces. */
 import { isRedactedContent } from '../../base/redacted.js'
 import type { DiffView } from '../../domain/queries/index.js'
-import { isSameWritten } from '../../domain/wording/review/index.js'
+import { isSameWritten } from '../../domain/differences/index.js'
 import { namesOf } from './path-names.js'
 
 /** As for the nodes, a plain value that gets a sealed one was a secret too. */

@@ -6,7 +6,7 @@ import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import type { ChangeSummary, EntryView, HistoryView } from '../../domain/queries/index.js'
 import type { ClusterReads } from '../api/internal.js'
-import { isSameWritten } from '../../domain/wording/review/index.js'
+import { isSameWritten } from '../../domain/differences/index.js'
 
 export interface TemporaryValue {
   readonly change: ChangeSummary

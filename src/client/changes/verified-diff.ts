@@ -1,5 +1,5 @@
 /** Verifies the old values of a diff against the trusted genesis. */
-import { knownValueOf } from '../../domain/wording/documents/index.js'
+import { knownValueOf } from '../../domain/layouts/index.js'
 import {
   readAhead,
   withDelivery,
@@ -16,12 +16,8 @@ import {
   type ReadOptions,
   type WriteCheck,
 } from '../api/index.js'
-import {
-  withoutProof,
-  type ClaimedDiff,
-  type LoginVerdict,
-  type ShownDiff,
-} from '../../domain/wording/review/index.js'
+import { withoutProof, type ClaimedDiff, type ShownDiff } from '../../domain/differences/index.js'
+import type { LoginVerdict } from '../../domain/logins/index.js'
 import { canonicalText, sha256Hex } from '../../core/signing/index.js'
 import type { Genesis, ProposeBody } from '../../core/approval/index.js'
 import { readByMajority, type NodeAccess, type NodeReads } from './majority-read.js'

@@ -1,16 +1,16 @@
 /** Checks an ID token at the provider itself, and the provider by its receipt, so that no node can make either up. */
 import { documentIn, privacy } from '../../core/approval/index.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
+import { claimOf } from '../../domain/differences/index.js'
 import {
-  claimOf,
-  loginKeyIn,
-  unconfirmedVerdict,
   confirmedBy,
   confirmedVerdict,
+  loginKeyIn,
+  unconfirmedVerdict,
+  type Confirmed,
   type LoginKey,
   type LoginVerdict,
-  type Confirmed,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/logins/index.js'
 import { nonceOf } from '../api/invitations/index.js'
 import { Provider } from '../login/index.js'
 import { readGovernance } from './governed-documents.js'

@@ -5,7 +5,7 @@ import { failure } from '../../base/failures.js'
 import { firstFew } from '../../base/wording.js'
 import { membersOf } from '../../base/unknown-json.js'
 import { sha256Hex } from '../../core/signing/index.js'
-import { accountOfEmail, type LoginHolder } from '../../domain/wording/review/index.js'
+import { accountOfEmail, type LoginHolder } from '../../domain/logins/index.js'
 
 export interface Identity extends LoginHolder {
   /** True if the provider says that it has not verified the address, as some do once its holder has edited it. */

@@ -6,7 +6,7 @@ import {
   findingLevels,
   type FindingPlace,
   type ReportedFinding,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/checks/index.js'
 import type { CheckPlan } from '../file-agent/index.js'
 import type { Values } from '../runner/index.js'
 import { cleanLines, shortened } from '../output-text.js'

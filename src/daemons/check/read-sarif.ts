@@ -3,7 +3,7 @@ import { sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { tryParseJson } from '../../base/parse-json.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
-import { findingLevels, type ReportedFinding } from '../../domain/wording/review/index.js'
+import { findingLevels, type ReportedFinding } from '../../domain/checks/index.js'
 
 export interface SarifResult extends Pick<ReportedFinding, 'level' | 'message'> {
   readonly rule: string

@@ -14,7 +14,7 @@ import {
 } from '../../server/api/grpc/index.js'
 import type { ConfigCallers } from '../../server/node/config/index.js'
 import { listenOn } from '../../server/api/http/index.js'
-import { Sightings } from '../../server/api/reports/index.js'
+import { Sightings } from '../../server/api/replicas/index.js'
 import { DiskWatch } from '../../server/storage/index.js'
 import { openCopy, type CopyOptions } from './copy.js'
 import { EdgePort } from './edge-port.js'
@@ -23,7 +23,7 @@ import { certificateOf, createEdgeServer, readersWithin, type EdgeStatus } from 
 import { edgeApiLimits, httpConnectionsMax } from './limits.js'
 import { EdgeReports, type ReportsOptions } from './reports.js'
 import { UnreadablePaths } from './unreadable.js'
-import { findShortage } from '../../domain/wording/review/index.js'
+import { findShortage } from '../../domain/cluster-health/index.js'
 import type { DiskUsage, ReaderFinding } from '../../domain/queries/index.js'
 
 export interface EdgeOptions extends CopyOptions, ReportsOptions {

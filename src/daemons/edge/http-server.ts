@@ -21,7 +21,7 @@ import {
   type PortIdentity,
   type RouteRow,
 } from '../../server/api/http/index.js'
-import type { Guests, ReportIntake } from '../../server/api/reports/index.js'
+import type { Guests, ReportIntake } from '../../server/api/replicas/index.js'
 import { requestTimeoutMs, watchersMax } from './limits.js'
 import { addStatusRoutes, addGauges, type GaugeRow } from './status-routes.js'
 import { edgeStatus, type EdgeStatus } from './status-view.js'

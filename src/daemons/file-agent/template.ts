@@ -7,7 +7,7 @@ import { CountersignError } from '../../base/errors.js'
 import { withAdvice } from '../../base/failures.js'
 import { shellWord } from '../../base/shell-word.js'
 import { sealedIn } from '../../client/api/secrets/sealed-mark.js'
-import type { FindingPlace } from '../../domain/wording/review/index.js'
+import type { FindingPlace } from '../../domain/checks/index.js'
 import { quotedFor, quotedTreeFor } from '../../domain/formats/index.js'
 import {
   deliver,

@@ -4,7 +4,7 @@ import { failure } from '../../base/failures.js'
 import { covers } from '../../base/prefixes.js'
 import { sealedIn } from '../../client/api/secrets/sealed-mark.js'
 import { flagFoldersOf } from '../../domain/flags/index.js'
-import type { FindingPlace } from '../../domain/wording/review/index.js'
+import type { FindingPlace } from '../../domain/checks/index.js'
 import {
   formatOf,
   isEmptyMapping,

@@ -1,7 +1,7 @@
 /**
  * Flags invisible characters and look-alike letters, which a model misses in JSON as easily as a person on a screen.
  */
-import { escapeJson, revealingJson } from '../../domain/wording/review/index.js'
+import { escapeJson, revealingJson } from '../../domain/wording/index.js'
 import type { Json, JsonObject } from '../../core/signing/index.js'
 
 const textsMax = 20

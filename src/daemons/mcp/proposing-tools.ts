@@ -45,13 +45,8 @@ import {
   type ClusterAccess,
 } from '../../client/changes/index.js'
 import { badInput, usage, ignoring, withAdvice } from '../../base/failures.js'
-import {
-  needText,
-  shownState,
-  forecastTexts,
-  timingText,
-  stageText,
-} from '../../domain/wording/review/index.js'
+import { needText, shownState, timingText } from '../../domain/changes/index.js'
+import { forecastTexts, stageText } from '../../domain/rollouts/words/index.js'
 import { timeText } from '../../base/time-text.js'
 import { notSecretParameter, refuseSecretTexts, type FalseAlarms } from './false-alarms.js'
 import { changeArgument } from './reading-tools.js'
@@ -65,7 +60,7 @@ import {
   type SeenRevisions,
   type Wording,
 } from './views.js'
-import { standingText, stepsTexts } from '../../domain/wording/documents/index.js'
+import { standingText, stepsTexts } from '../../domain/governance/index.js'
 
 interface ChangeArguments extends FalseAlarms {
   readonly title: string

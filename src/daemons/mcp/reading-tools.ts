@@ -2,7 +2,9 @@ import { isSystemPath, openStates, type ChangeState } from '../../core/approval/
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { openEvidence, type CountersignClient } from '../../client/api/index.js'
-import { changeStates, plainWords, recoveredText } from '../../domain/wording/review/index.js'
+import { changeStates } from '../../domain/changes/index.js'
+import { plainWords } from '../../domain/wording/index.js'
+import { recoveredText } from '../../domain/incidents/words/index.js'
 import { readEvidence } from '../../domain/incidents/index.js'
 import { describeTimeline } from '../../domain/queries/index.js'
 import {

@@ -6,11 +6,10 @@ import {
   shownRelease,
   sourceCaveat,
   unverifiedReleaseText,
-  type ContentDifference,
-  type ShownDiff,
   type ShownField,
-  type SourceFact,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/review/index.js'
+import type { ContentDifference, ShownDiff } from '../../domain/differences/index.js'
+import type { SourceFact } from '../../domain/deployments/words/index.js'
 import type { JsonObject } from '../../core/signing/index.js'
 
 /** Returns undefined unless the values are releases. */

@@ -4,53 +4,51 @@
  */
 import { isOpen, type PathRevision, type ProposeBody } from '../../core/approval/index.js'
 import { failure } from '../../base/failures.js'
-import { keepsRunningText, type Sentence } from '../../domain/wording/documents/index.js'
+import { keepsRunningText } from '../../domain/deployments/words/index.js'
+import { plainWords, type Sentence } from '../../domain/wording/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
 import { openReport } from '../../client/api/index.js'
 import {
+  ratifyAdvice,
   rolloutAdvice,
   rolloutCommand,
   steeringAdvice,
+} from '../../domain/rollbacks/index.js'
+import {
   adoptionText,
-  isExplainedByUnits,
-  checkAdvice,
-  checkSummaryText,
-  groupApprovals,
-  isShownAsDiff,
-  plainWords,
-  revokedKeyText,
-  basisFacts,
-  shownComments,
-  planDiff,
-  ratifyAdvice,
-  releaseContext,
-  retypedText,
-  sentencesOf,
-  shownReport,
-  unevaluatedTexts,
-  verdictText,
-  unverifiedText,
-  verifiedComment,
-  stoodSentences,
   forecastTexts,
+  isExplainedByUnits,
   requestFindingText,
   requestRows,
-  timingText,
-  whyRulesApply,
+} from '../../domain/rollouts/words/index.js'
+import { checkAdvice, checkSummaryText, writeFinding } from '../../domain/checks/index.js'
+import {
   endText,
+  groupApprovals,
+  isShownAsDiff,
+  revokedKeyText,
+  shownComments,
+  shownReport,
+  timingText,
+  verifiedComment,
+  whyRulesApply,
+} from '../../domain/changes/index.js'
+import { basisFacts, unevaluatedTexts, verdictText } from '../../domain/risk/words/index.js'
+import { planDiff, releaseContext, sentencesOf } from '../../domain/review/index.js'
+import { retypedText, unverifiedText, type ShownDiff } from '../../domain/differences/index.js'
+import { stoodSentences } from '../../domain/promotions/index.js'
+import {
   checksBesideTrials,
   foldTrials,
   hasFailedTrial,
-  shownSimulations,
   shownTrials,
   trialAdvice,
   trialGist,
   trialSummaryText,
   trialWarning,
-  writeFinding,
-  type ShownDiff,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/trials/index.js'
+import { shownSimulations } from '../../domain/flags/words/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import { readReport } from '../../domain/risk/index.js'
 import { shortCode, type Json, type JsonObject } from '../../core/signing/index.js'

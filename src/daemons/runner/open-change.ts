@@ -8,7 +8,7 @@ import {
   type CountersignClient,
   type OpenedRevision,
 } from '../../client/api/index.js'
-import { openChange } from '../../domain/wording/review/index.js'
+import { openChange } from '../../domain/review/index.js'
 import type { Json } from '../../core/signing/index.js'
 
 export type Values = ReadonlyMap<string, Json>

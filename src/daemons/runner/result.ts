@@ -1,7 +1,7 @@
 /** The parts of a signed result that are the same for a check and a trial. */
 import { limits, standingWrittenBy } from '../../core/approval/index.js'
 import type { OpenedRevision } from '../../client/api/index.js'
-import { writeFinding, type ReportedFinding } from '../../domain/wording/review/index.js'
+import { writeFinding, type ReportedFinding } from '../../domain/checks/index.js'
 import type { Reading } from '../file-agent/index.js'
 import { coveringPaths } from './read-values.js'
 

@@ -1,7 +1,7 @@
 /** Finds the place in a change's difference that a program's message is about. */
 import path from 'node:path'
 import { isLayoutPath } from '../../core/approval/index.js'
-import type { FindingPlace } from '../../domain/wording/review/index.js'
+import type { FindingPlace } from '../../domain/checks/index.js'
 import type { Json } from '../../core/signing/index.js'
 import type { TriedFile } from './program.js'
 

@@ -1,6 +1,6 @@
 /** The program that a trial runs, as `exec` or a plan describes it. */
 import path from 'node:path'
-import type { FindingPlace } from '../../domain/wording/review/index.js'
+import type { FindingPlace } from '../../domain/checks/index.js'
 import type { OpenedValues } from '../../client/api/secrets/secret-opener.js'
 import { sha256OfText } from '../../core/signing/index.js'
 import type { Reading } from '../file-agent/index.js'

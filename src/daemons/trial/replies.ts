@@ -1,5 +1,5 @@
 /** Compares the answers to the team's requests. */
-import type { ReportedFinding } from '../../domain/wording/review/index.js'
+import type { ReportedFinding } from '../../domain/checks/index.js'
 import { withoutTimes } from './messages.js'
 import type { Reply } from './observation.js'
 

@@ -13,7 +13,7 @@ import {
   type OpenedRevision,
 } from '../../client/api/index.js'
 import type { ChangeView, TrialView } from '../../domain/queries/index.js'
-import { checkFindingsMax } from '../../domain/wording/review/index.js'
+import { checkFindingsMax } from '../../domain/checks/index.js'
 import type { AsyncSigner } from '../../core/signing/index.js'
 import {
   appendFindings,

@@ -1,7 +1,7 @@
 /** Says what a run with proposed values means, beside the runs with the active ones. It does no I/O. */
 import path from 'node:path'
 import type { CheckOutcome } from '../../core/approval/index.js'
-import type { ReportedFinding } from '../../domain/wording/review/index.js'
+import type { ReportedFinding } from '../../domain/checks/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { withheldText } from '../file-marks.js'
 import { cleanLines, shortened } from '../output-text.js'

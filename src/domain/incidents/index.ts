@@ -52,3 +52,10 @@ export {
   type ClockSample,
   type OwnClocks,
 } from './clocks.js'
+export {
+  endingText,
+  ongoingText,
+  quotedCounts,
+  requestHarmText,
+  rollbackHarmText,
+} from './state-texts.js'

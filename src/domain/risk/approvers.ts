@@ -1,6 +1,6 @@
 /** Reports how a change to people, keys or policies would hinder the approval of later changes. */
 import type { Line } from '../../core/approval/index.js'
-import type { ApprovalGap, WaitingApprover } from '../wording/documents/index.js'
+import type { ApprovalGap, WaitingApprover } from '../governance/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { counted } from '../../base/wording.js'
 import type { Finding, Subject } from './subject.js'

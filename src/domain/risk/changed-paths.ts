@@ -1,6 +1,6 @@
 import { isSystemPath } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { harmText } from '../wording/documents/index.js'
+import { harmText } from '../wording/index.js'
 import { lookBack } from './look-back.js'
 import { isSame, type Edit, type Finding, type PastChange, type Subject } from './subject.js'
 import { utcText } from './utc-text.js'

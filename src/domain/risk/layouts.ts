@@ -1,6 +1,6 @@
 /** Rates layouts apart from settings: their entries are no values, but they can move settings and change their types. */
 import { isLayoutPath, parseLayout } from '../../core/approval/index.js'
-import { layoutEffects, type LayoutEffect } from '../wording/documents/index.js'
+import { layoutEffects, type LayoutEffect } from '../layouts/index.js'
 import type { JsonObject } from '../../core/signing/index.js'
 import { isSame, type Edit, type Finding, type Subject } from './subject.js'
 

@@ -1,5 +1,5 @@
 /** A change may specify what its rollback writes. Its approvals cover those values too, so they are rated with it. */
-import { withSide } from '../wording/documents/index.js'
+import { withSide } from '../layouts/index.js'
 import { afterChanges, isSame, type Finding, type Subject } from './subject.js'
 
 /**

@@ -5,7 +5,9 @@
 import type { Genesis, ProposeBody } from '../../core/approval/index.js'
 import { partitionPoint } from '../../base/binary-search.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../core/signing/index.js'
-import type { ApprovalGap, Around, Sentence } from '../wording/documents/index.js'
+import type { ApprovalGap } from '../governance/index.js'
+import type { Around } from '../layouts/index.js'
+import type { Sentence } from '../wording/index.js'
 
 export interface Edit {
   readonly path: string

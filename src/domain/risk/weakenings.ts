@@ -1,11 +1,7 @@
 /** Reports each weakening of a document under `/sys/`, in the sentences that its signers read. */
 import { isStandingPath } from '../../core/approval/index.js'
-import {
-  describeDocuments,
-  asFindingMessage,
-  type Sentence,
-  type Weakening,
-} from '../wording/documents/index.js'
+import { describeDocuments } from '../governance/index.js'
+import { asFindingMessage, type Sentence, type Weakening } from '../wording/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import { servicesPrefix } from './impact/services.js'
 import type { ConfigurationView, Edit, Finding, Severity, Subject } from './subject.js'

@@ -7,7 +7,7 @@ import { isSuspect } from '../../domain/risk/index.js'
 import type { FirstWrites } from '../../domain/queries/index.js'
 import { publicReads } from '../api/access/index.js'
 import { differenceOf, isAway } from '../api/reading/index.js'
-import { adoptionsOf, type Fleet } from '../api/reports/index.js'
+import { adoptionsOf, type Fleet } from '../api/replicas/index.js'
 
 /** A webhook sees what a reader without a token sees, in the words of the command line and the page. */
 export const noticeSources: NoticeSources = {

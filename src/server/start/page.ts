@@ -1,7 +1,7 @@
 /** Reads the files that the page needs for its port and its login. */
 import { votersOf } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import type { PagePortOptions } from '../api/admin/index.js'
+import type { PagePortOptions } from '../api/status-port/index.js'
 import { governedIn } from '../api/invitations/index.js'
 import { Logins, Logouts } from '../api/login/index.js'
 import { readConfigured } from '../node/index.js'

@@ -13,7 +13,7 @@ import {
   readInvitations,
 } from '../storage/index.js'
 import { servesLogToAll, Callers, RateLimit } from '../api/access/index.js'
-import type { InvitationsAnswer } from '../api/admin/index.js'
+import type { InvitationsAnswer } from '../api/status-port/index.js'
 import type { Engine } from './engine.js'
 import { readExampleKeys } from './example.js'
 import { loginsOf, pagePortOf, startLogouts } from './page.js'
@@ -22,7 +22,7 @@ import type { Watching } from './watching.js'
 import { defaultLimits, logInTunnel, startApi } from '../api/grpc/index.js'
 import { Mailbox, Register, repeatWithdrawals } from '../api/invitations/index.js'
 import { withLoginRequests } from '../api/login/index.js'
-import { Maintenance, Protection } from '../api/maintenance/index.js'
+import { Maintenance, Protection } from '../api/cluster-health/index.js'
 import { showingExpectedStages } from '../api/reading/index.js'
 import type { StopOrder } from './stop-order.js'
 
@@ -121,7 +121,7 @@ export async function startPorts(
   stopOrder.set('api', api)
 
   // The HTTP server is slow to load, so it is imported only after the client port is open.
-  const { startStatus } = await import('../api/admin/index.js')
+  const { startStatus } = await import('../api/status-port/index.js')
   const { connect } = await import('../../client/api/client.js')
   // This client forwards messages signed on the page to the leader, so that any node's page can be used.
   const client = connect({ addresses: [config.advertise.client], ca })

@@ -78,7 +78,7 @@ async function repair(parts: NodeParts, report: DamageReport, stop: AbortSignal)
       await signedTrees.rely(on).finally(() => signedTrees.close())
     },
   })
-  const { startRepairStatus } = await import('../api/admin/index.js')
+  const { startRepairStatus } = await import('../api/status-port/index.js')
   const status = await startRepairStatus({
     listen: config.listen.status,
     nodeId: self.id,

@@ -17,7 +17,7 @@ import {
   UnitResponder,
 } from '../node/index.js'
 import type { OpenedStores } from '../storage/index.js'
-import { NodeReports, reportTickMs, type Fleet } from '../api/reports/index.js'
+import { NodeReports, reportTickMs, type Fleet } from '../api/replicas/index.js'
 import { Simulations, TrialDispatcher } from '../api/trials/index.js'
 import type { Engine } from './engine.js'
 import { keepDelivered, readDelivered } from '../storage/index.js'

@@ -9,7 +9,7 @@ import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
 import { ignoring } from '../../base/failures.js'
 import type { ClusterDirectory, ConnectOptions, CountersignClient } from '../../client/api/index.js'
-import { levelTooLow } from '../../domain/wording/documents/index.js'
+import { levelTooLow } from '../../domain/wording/index.js'
 import { checkpointIn, trustedLogAt, type TrustedLog } from '../verify-log/index.js'
 
 export interface NodeAccess {

@@ -7,7 +7,7 @@ import { valueOf } from '../../client/api/index.js'
 import { sealedIn } from '../../client/api/secrets/sealed-mark.js'
 import { isSame, type Values, type VersionedValue } from '../../client/replica/index.js'
 import type { MachineReads } from '../../domain/queries/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 
 /** What one replica or edge has stored. */
 export interface HeldValues {

@@ -10,7 +10,8 @@ import {
   type RecoverBody,
 } from '../../core/approval/index.js'
 import type { RestoreDocument } from '../../core/audit/receipt/index.js'
-import { escapeLine, nodeCode } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { nodeCode } from '../../domain/review/index.js'
 import {
   asJson,
   encodeCanonical,

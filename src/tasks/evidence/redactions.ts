@@ -6,7 +6,8 @@ import { changesRedactedBy, documentsIn, type ProposeBody } from '../../core/app
 import type { Receipt } from '../../core/audit/receipt/index.js'
 import { redactedContent } from '../../base/redacted.js'
 import { canonicalText, sha256OfText } from '../../core/signing/index.js'
-import { openParts, valueIn, writtenAt } from '../../domain/wording/review/index.js'
+import { openParts } from '../../domain/changes/index.js'
+import { valueIn, writtenAt } from '../../domain/differences/index.js'
 import type { PathWrite } from './whole-differences.js'
 
 export class Redactions {

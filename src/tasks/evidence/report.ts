@@ -2,12 +2,12 @@
 import { shortOrigin } from '../../core/audit/index.js'
 import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import type { Evidence } from './check-proof.js'
 import { evidenceFiles } from './proof-format.js'
 import { isRoutine, type Row } from './rows.js'
 import { periodText, type Scope } from './scope.js'
-import { standingText } from '../../domain/wording/documents/index.js'
+import { standingText } from '../../domain/governance/index.js'
 import type { StandingRow } from './standing-approvals.js'
 
 export const goesAround =

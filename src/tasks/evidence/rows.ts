@@ -7,13 +7,10 @@ import {
 } from '../../core/audit/receipt/index.js'
 import { redactedText } from '../../base/redacted.js'
 import { fromBase64, type Json } from '../../core/signing/index.js'
-import {
-  differenceLine,
-  escapeLine,
-  openParts,
-  writtenAt,
-  type WrittenContent,
-} from '../../domain/wording/review/index.js'
+import { differenceLine } from '../../domain/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { openParts } from '../../domain/changes/index.js'
+import { writtenAt, type WrittenContent } from '../../domain/differences/index.js'
 import type { Write } from './period-writes.js'
 import { Redactions } from './redactions.js'
 import { isUnder } from './scope.js'

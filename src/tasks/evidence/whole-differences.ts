@@ -1,10 +1,7 @@
 /** Keeps the old and the new value of every path that a row writes, which the row's own difference only sums up. */
 import { isRedactedContent, redactedText } from '../../base/redacted.js'
-import {
-  escapeLine,
-  revealingJson,
-  type WrittenContent,
-} from '../../domain/wording/review/index.js'
+import { escapeLine, revealingJson } from '../../domain/wording/index.js'
+import type { WrittenContent } from '../../domain/differences/index.js'
 
 /** Characters of all values in `differences.csv`. Exceeded: further values are only in the proof. See docs/reference/limits.md#evidence. */
 const valuesLengthMax = 128_000_000

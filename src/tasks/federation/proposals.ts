@@ -11,7 +11,7 @@ import { listOf, membersOf } from '../../base/unknown-json.js'
 import type { ChangeSummary, ChangeView } from '../../domain/queries/index.js'
 import { sha256OfText } from '../../core/signing/index.js'
 import { lookUpDerivedId } from '../../client/changes/index.js'
-import { openRevision } from '../../domain/wording/review/index.js'
+import { openRevision } from '../../domain/changes/index.js'
 import type { Route } from './followed.js'
 
 export interface Proposals {

@@ -6,7 +6,7 @@ import { shortId } from '../../base/short-id.js'
 import { firstFew } from '../../base/wording.js'
 import { CountersignError } from '../../base/errors.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
-import { openRevision } from '../../domain/wording/review/index.js'
+import { openRevision } from '../../domain/changes/index.js'
 import {
   findDependencies,
   pathsNamedMax,

@@ -21,8 +21,8 @@ import { valuesOf, type Governance } from '../../client/changes/governed-documen
 import { WhatIf, type AffectedChange, type ClusterReads } from '../../client/changes/index.js'
 import type { ChangeView, GovernanceSnapshot } from '../../domain/queries/index.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../domain/risk/index.js'
-import { findApprovalGaps } from '../../domain/wording/documents/index.js'
-import { plainWords } from '../../domain/wording/review/index.js'
+import { findApprovalGaps } from '../../domain/governance/index.js'
+import { plainWords } from '../../domain/wording/index.js'
 import { delayOf, documentsOf, type IdentityChange } from './identity-change.js'
 
 interface Cluster {

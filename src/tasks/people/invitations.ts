@@ -14,7 +14,7 @@ import {
 } from '../../client/api/invitations/index.js'
 import type { Governance } from '../../client/changes/governed-documents.js'
 import type { ClusterReads } from '../../client/changes/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 
 export type RecordsQuery = { readonly id: string } | { readonly keyId: string }
 

@@ -4,7 +4,7 @@ import { listOf, membersOf } from '../../base/unknown-json.js'
 import { valueOf } from '../../client/api/index.js'
 import type { ClusterReads } from '../../client/changes/index.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
-import { accountOfEmail, hasEmail } from '../../domain/wording/review/index.js'
+import { accountOfEmail, hasEmail } from '../../domain/logins/index.js'
 import { putPerson, revokeKey, type Governance } from '../../client/changes/governed-documents.js'
 import {
   activeKeysOf,

@@ -8,7 +8,7 @@ import {
 } from '../../core/approval/index.js'
 import { standingIfKnown, type ClusterReads } from '../../client/changes/index.js'
 import type { ChangeView, StandingView } from '../../domain/queries/index.js'
-import { isStandingValid } from '../../domain/wording/review/index.js'
+import { isStandingValid } from '../../domain/changes/index.js'
 import type { Effects } from './effects.js'
 
 export async function findStoppedStanding(

@@ -18,12 +18,12 @@ import { openRevision, type OpenedRevision } from '../../client/api/index.js'
 import {
   isClosedAsTwin,
   objectionIn,
-  revocationIn,
   replacementOf,
+  revocationIn,
   setsPath,
   strandedComment,
   withdrawalComment,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/changes/index.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../../domain/queries/index.js'
 import type { Approved, DeploymentStatus, GateIdentity, Obstacle, Unrequested } from './subject.js'
 

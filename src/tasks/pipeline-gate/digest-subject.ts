@@ -6,7 +6,7 @@ import {
   type Deployment,
   type DeploymentKey,
 } from '../../domain/deployments/index.js'
-import { revocationIn } from '../../domain/wording/review/index.js'
+import { revocationIn } from '../../domain/changes/index.js'
 import { asksFor, readStatus } from './deployment-status.js'
 import type { Subject } from './subject.js'
 import { planTitle, titleFor } from './titles.js'

@@ -22,17 +22,16 @@ import {
   type CountersignClient,
 } from '../../client/api/index.js'
 import { requireLevel } from '../../client/api/internal.js'
+import { escapeLine, plainWords } from '../../domain/wording/index.js'
 import {
-  escapeLine,
   isClosedAsTwin,
-  plainWords,
   replacementOf,
   strandedComment,
   waitsFor,
-  whyStranded,
   withdrawalComment,
   withReason,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/changes/index.js'
+import { whyStranded } from '../../domain/promotions/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { ancestorsToSign, type Clone } from './ancestry.js'
 import { verifyApproval, whyTooOld, type Trusted, type VerifiedApproval } from './approval.js'

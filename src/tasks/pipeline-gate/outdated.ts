@@ -21,7 +21,7 @@ import {
   type Evidence,
   type Order,
 } from '../../domain/deployments/index.js'
-import { revocationIn } from '../../domain/wording/review/index.js'
+import { revocationIn } from '../../domain/changes/index.js'
 import { compareVersions, type Clone } from './ancestry.js'
 import type { ApprovedVersions, ApprovedVersion } from './approved-versions.js'
 import { entryIn, objectionFor } from './deployment-status.js'

@@ -24,7 +24,7 @@ import {
   type DeployingChange,
   type MarkedDeployment,
   type MarkedReleases,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/deployments/words/index.js'
 
 interface Query {
   readonly prefix: string

@@ -1,6 +1,6 @@
 /** A release as what the gate asks for: the value, and an approval of each image that has none yet. */
 import { isOpen, type Hex16, type Hex32, type Revision } from '../../core/approval/index.js'
-import { stageNumberText } from '../../domain/wording/documents/index.js'
+import { stageNumberText } from '../../domain/wording/index.js'
 import { releasePath, type Release } from '../../domain/kubernetes/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
@@ -15,7 +15,7 @@ import {
   type Deployment,
 } from '../../domain/deployments/index.js'
 import { openRevision, type CountersignClient } from '../../client/api/index.js'
-import { isClosedAsTwin, revocationIn } from '../../domain/wording/review/index.js'
+import { isClosedAsTwin, revocationIn } from '../../domain/changes/index.js'
 import { asJson } from '../../core/signing/index.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../../domain/queries/index.js'
 import {

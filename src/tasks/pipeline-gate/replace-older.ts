@@ -1,6 +1,6 @@
 /** Leaves only the newer of two versions that wait for approvals, or both if nothing shows which that is. */
 import { openStates } from '../../core/approval/index.js'
-import { unorderedText } from '../../domain/wording/review/index.js'
+import { unorderedText } from '../../domain/deployments/words/index.js'
 import { compareVersions, type Clone } from './ancestry.js'
 import type { Version, Versions } from './versions.js'
 

@@ -8,7 +8,8 @@ import {
   type Deployment,
 } from '../../domain/deployments/index.js'
 import { readCurrent, type CountersignClient } from '../../client/api/index.js'
-import { escapeLine, type RollbackWrites } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import type { RollbackWrites } from '../../domain/rollbacks/index.js'
 
 /** Adds a warning if a restored release has such images. A failed read adds none, so that it stops no rollback. */
 export async function withRevokedImages(

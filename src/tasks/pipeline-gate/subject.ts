@@ -2,7 +2,7 @@
 import type { Hex16, Hex32, Id, Path, Revision } from '../../core/approval/index.js'
 import { type Claim, type Deployment } from '../../domain/deployments/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
-import { type Objection } from '../../domain/wording/review/index.js'
+import type { Objection } from '../../domain/changes/index.js'
 import type { Json } from '../../core/signing/index.js'
 import type { ChangeView, HistoryView } from '../../domain/queries/index.js'
 

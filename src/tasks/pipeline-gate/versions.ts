@@ -24,7 +24,7 @@ import {
   versionKey,
   type Evidence,
 } from '../../domain/deployments/index.js'
-import { groupLinked } from '../../domain/wording/review/index.js'
+import { groupLinked } from '../../domain/promotions/index.js'
 
 export interface VersionContext {
   readonly client: CountersignClient

@@ -3,7 +3,7 @@
  * signs the whole request, which proves that one holder has them all.
  */
 import { createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
-import { nodeCode } from '../../domain/wording/review/index.js'
+import { nodeCode } from '../../domain/review/index.js'
 import {
   decodePublicKey,
   encodeCanonical,

@@ -19,7 +19,7 @@ import {
   type PullRequestOrigin,
   type ImportTask,
 } from '../file-sync/index.js'
-import { waitsFor } from '../../domain/wording/review/index.js'
+import { waitsFor } from '../../domain/changes/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import type { JobDialog } from './dialog.js'
 import type { PullRequestStatus } from './status.js'

@@ -1,6 +1,6 @@
 /** The status and the comment of a pull request that has no change to show. */
 import { truncate } from '../../base/wording.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { codeBlock, forgeLimits, type Report } from './forge/index.js'
 
 /** The room that a comment keeps for its text outside the code blocks. */

@@ -1,6 +1,6 @@
 /** Chooses what a pull request may quote of its trials. Its readers may have no right to values outside its files. */
 import { isLayoutPath, isSystemPath } from '../../core/approval/index.js'
-import { shownTrials, type ShownTrial } from '../../domain/wording/review/index.js'
+import { shownTrials, type ShownTrial } from '../../domain/trials/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 
 /** `hasMasked` is set if the difference masks a value, which any text of a trial could quote. */

@@ -4,7 +4,7 @@ import { ignoreFailure } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import type { EntryView } from '../../domain/queries/index.js'
-import { openRevision } from '../../domain/wording/review/index.js'
+import { openRevision } from '../../domain/changes/index.js'
 import type { ClusterReads } from '../../client/changes/index.js'
 
 export interface Version {

@@ -15,7 +15,7 @@ import {
 } from '../../client/changes/index.js'
 import { opOf } from '../file-sync/index.js'
 import { sealGivenSecret } from '../file-sync/index.js'
-import { isSameWritten } from '../../domain/wording/review/index.js'
+import { isSameWritten } from '../../domain/differences/index.js'
 import type { DiffView, EntryView } from '../../domain/queries/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { readEntries, type Holdings } from './holdings.js'

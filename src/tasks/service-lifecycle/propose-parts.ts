@@ -12,7 +12,8 @@ import {
   type AuthorAccess,
 } from '../../client/changes/index.js'
 import { signAsync } from '../../client/api/index.js'
-import { partTitle, plainWords } from '../../domain/wording/review/index.js'
+import { partTitle } from '../../domain/promotions/index.js'
+import { plainWords } from '../../domain/wording/index.js'
 import type { LifecycleDialog } from './dialog.js'
 import type { Holdings } from './holdings.js'
 import type { Part } from './parts.js'

@@ -1,6 +1,6 @@
 /** Retires a service, or continues an earlier run (docs/guides/service-lifecycle.md). */
 import type { AuthorAccess } from '../../client/changes/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { findLeaverSecrets, type LeaverSecrets } from '../secret-exposure/index.js'
 import type { LifecycleDialog } from './dialog.js'
 import { findOpenRun, continueRun, writersOf, type ContinuedRun } from './earlier-runs.js'

@@ -20,12 +20,9 @@ import { unlessRefused } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { toHex } from '../../core/signing/index.js'
 import { cosignatureJson, cosignatureLine, findingLine, reasonOf } from './checkpoint.js'
-import {
-  approvedText,
-  plainReason,
-  escapeLine,
-  contentLine,
-} from '../../domain/wording/review/index.js'
+import { approvedText } from '../../domain/changes/index.js'
+import { escapeLine, plainReason } from '../../domain/wording/index.js'
+import { contentLine } from '../../domain/differences/index.js'
 import { timeText } from '../../base/time-text.js'
 import type { ClusterDirectory } from '../../client/api/index.js'
 

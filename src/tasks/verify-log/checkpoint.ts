@@ -11,7 +11,7 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { parseNote } from '../../core/signing/index.js'
 import type { SignedCheckpoint } from '../../server/storage/index.js'
-import { escapeLine, plainReason } from '../../domain/wording/review/index.js'
+import { escapeLine, plainReason } from '../../domain/wording/index.js'
 import { timeText } from '../../base/time-text.js'
 
 /** `place` names the file or URL in error messages. Throws CHECKPOINT_MALFORMED. */

@@ -22,7 +22,7 @@ import { CountersignError } from '../../base/errors.js'
 import { streamLines } from '../../base/text.js'
 import { toHex } from '../../core/signing/index.js'
 import { badInput, outputFailure, readFailure } from '../../base/failures.js'
-import { plainReason } from '../../domain/wording/review/index.js'
+import { plainReason } from '../../domain/wording/index.js'
 import { exportedLineBytesMax } from './limits.js'
 import type { LogSource } from './log-source.js'
 

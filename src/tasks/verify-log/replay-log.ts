@@ -10,7 +10,7 @@ import {
   type Difference,
   type StateProof,
 } from '../../domain/queries/index.js'
-import { plainReason } from '../../domain/wording/review/index.js'
+import { plainReason } from '../../domain/wording/index.js'
 import { documentBytesMax } from '../../domain/formats/index.js'
 import { badInput, unlessRefused } from '../../base/failures.js'
 import type { LogSource } from './log-source.js'

@@ -39,7 +39,7 @@ import {
   stateProofFormat,
   type StateProof,
 } from '../../domain/queries/index.js'
-import { escapeJson, escapeLine, plainReason } from '../../domain/wording/review/index.js'
+import { escapeJson, escapeLine, plainReason } from '../../domain/wording/index.js'
 
 interface StateCheck {
   readonly proof: StateProof

@@ -1,6 +1,6 @@
 /** Describes a leaf of the audit log in a sentence. A leaf of an unknown type is described by its type name. */
 import type { LeafFields, LeafType } from '../../core/audit/index.js'
-import { plainWords } from '../../domain/wording/review/index.js'
+import { plainWords } from '../../domain/wording/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { isObject } from '../../base/unknown-json.js'
 

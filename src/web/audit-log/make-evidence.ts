@@ -24,7 +24,7 @@ import { readToken } from '../keys/read-token.js'
 import { namedRestores } from '../named-restores.js'
 import { nodeClient } from '../node-client.js'
 import { ServedLog } from './served-log.js'
-import type { ChangesView, EntriesAnswer } from '../../server/api/admin/index.js'
+import type { ChangesView, EntriesAnswer } from '../../server/api/status-port/index.js'
 
 export interface MadeEvidence extends Pick<EvidenceCheck, 'verdict' | 'findings'> {
   readonly evidence: Evidence

@@ -1,12 +1,9 @@
 /** One change of a batch. No dialog follows, so nothing that is signed is folded. */
 import { counted } from '../../base/wording.js'
-import {
-  consequenceOf,
-  escapeLine,
-  linkText,
-  rulesText,
-  timingText,
-} from '../../domain/wording/review/index.js'
+import { consequenceOf, rulesText } from '../../domain/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { linkText } from '../../domain/promotions/index.js'
+import { timingText } from '../../domain/changes/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import { Folders, missingReason } from '../changes/change-header.js'
 import { Checks } from '../changes/checks.js'

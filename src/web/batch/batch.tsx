@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import { partOf } from '../../core/approval/index.js'
 import { counted } from '../../base/wording.js'
-import { linkedTitle } from '../../domain/wording/review/index.js'
+import { linkedTitle } from '../../domain/promotions/index.js'
 import type { Signed } from '../changes/sign-shown.js'
 import { useSignatory, useSignatoryText } from '../changes/signatory.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'

@@ -1,7 +1,9 @@
 /** Reads all that a person sees of the changes that wait for them. It is read once, so nothing joins the list unseen. */
 import { pushAll } from '../../base/lists.js'
-import { escapeLine, groupLinked, planBatch } from '../../domain/wording/review/index.js'
-import type { WaitingAnswer, WaitingRow } from '../../server/api/admin/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { groupLinked } from '../../domain/promotions/index.js'
+import { planBatch } from '../../domain/review/index.js'
+import type { WaitingAnswer, WaitingRow } from '../../server/api/status-port/index.js'
 import { readWarnings, type Warnings } from '../changes/objections.js'
 import { verifiedDiffs } from '../changes/old-values.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'

@@ -5,13 +5,10 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { deploymentsPrefix, isOpen, partOf } from '../../core/approval/index.js'
-import {
-  escapeLine,
-  groupLinked,
-  linkedPlace,
-  planBatch,
-} from '../../domain/wording/review/index.js'
-import type { WaitingAnswer, WaitingRow } from '../../server/api/admin/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { groupLinked, linkedPlace } from '../../domain/promotions/index.js'
+import { planBatch } from '../../domain/review/index.js'
+import type { WaitingAnswer, WaitingRow } from '../../server/api/status-port/index.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { waitingShownMax } from '../find/waiting.js'
 import { readRoute } from '../node-client.js'

@@ -5,7 +5,7 @@ import {
   planBatch,
   whyNotRoutine,
   type Consequence,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/review/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { signShown, type Signed } from '../changes/sign-shown.js'
 import type { Signer } from '../keys/signer.js'

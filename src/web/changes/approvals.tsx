@@ -6,17 +6,16 @@ import { groupedBy } from '../../base/grouped-by.js'
 import { firstFew } from '../../base/wording.js'
 import {
   awaitedChanges,
-  escapeLine,
   groupApprovals,
   lackingText,
   lacksApprovals,
   nextEventPhrase,
   obstacleText,
-  plainWords,
   rejectersOf,
   whyRulesApply,
-  onlyAlarms,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/changes/index.js'
+import { escapeLine, plainWords } from '../../domain/wording/index.js'
+import { onlyAlarms } from '../../domain/rollbacks/index.js'
 import type { ChangeView, Explanation } from '../../domain/queries/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Advice } from '../parts/advice.js'

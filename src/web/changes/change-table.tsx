@@ -2,14 +2,10 @@
 import { Fragment, type ComponentChildren } from 'preact'
 import { isOpen } from '../../core/approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import {
-  checkSummaryText,
-  escapeLine,
-  groupWaiting,
-  linkedPlace,
-  summariesBesideTrials,
-  trialSummaryText,
-} from '../../domain/wording/review/index.js'
+import { checkSummaryText } from '../../domain/checks/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { groupWaiting, linkedPlace } from '../../domain/promotions/index.js'
+import { summariesBesideTrials, trialSummaryText } from '../../domain/trials/index.js'
 import { useSigner } from '../keys/signer.js'
 import { withArrows } from '../parts/arrows.js'
 import { Id, StateBadge } from '../parts/badge.js'

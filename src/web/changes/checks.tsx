@@ -3,12 +3,12 @@ import { isOpen } from '../../core/approval/index.js'
 import {
   checkAdvice,
   checkPhrase,
-  escapeLine,
   resultPhrase,
-  checksBesideTrials,
   type ShownCheck,
   type ShownResult,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/checks/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { checksBesideTrials } from '../../domain/trials/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { Advice } from '../parts/advice.js'
 import { Badge, type Tone } from '../parts/badge.js'

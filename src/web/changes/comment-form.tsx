@@ -1,7 +1,7 @@
 /** The field in which a person writes and signs a comment, on a change or on one of its paths. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { limits } from '../../core/approval/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import type { Failure } from '../http.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'

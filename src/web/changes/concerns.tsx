@@ -1,11 +1,9 @@
 /** Lists above the difference what speaks against a change and is shown further down. Each line leads there. */
 import { isOpen } from '../../core/approval/index.js'
-import {
-  contentLine,
-  escapeLine,
-  rejectersOf,
-  checksBesideTrials,
-} from '../../domain/wording/review/index.js'
+import { contentLine } from '../../domain/differences/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { rejectersOf } from '../../domain/changes/index.js'
+import { checksBesideTrials } from '../../domain/trials/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { withArrows } from '../parts/arrows.js'
 import { Unbroken } from '../parts/diff-line.js'

@@ -3,16 +3,14 @@ import type { ComponentChildren } from 'preact'
 import { unitReportsTrigger, type ProposeBody } from '../../core/approval/index.js'
 import {
   conditionTerms,
-  describeRollback,
-  escapeLine,
   fieldTerms,
   originTerms,
-  plainText,
   planDiff,
-  ungrantedPlanText,
   type Term,
   type TermContext,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/review/index.js'
+import { describeRollback, ungrantedPlanText } from '../../domain/rollbacks/index.js'
+import { escapeLine, plainText } from '../../domain/wording/index.js'
 import type { RollbackView } from '../../domain/queries/index.js'
 import { adviceText } from '../parts/advice-parts.js'
 import { Fold, Panel } from '../parts/layout.js'

@@ -5,22 +5,23 @@ import { clocksDifferMs } from '../../client/api/in-browser.js'
 import {
   clockTerms,
   consequenceOf,
-  escapeLine,
-  isDescribed,
+  endorses,
   isSpelledOut,
-  meaningOf,
   movedSince,
   pathText,
-  plainWords,
   questionOf,
   rulesText,
-  shownReport,
   splitIntoFiles,
-  checksBesideTrials,
-  endorses,
-  type ChangeAction,
   type Move,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/review/index.js'
+import { escapeLine, plainWords } from '../../domain/wording/index.js'
+import {
+  isDescribed,
+  meaningOf,
+  shownReport,
+  type ChangeAction,
+} from '../../domain/changes/index.js'
+import { checksBesideTrials } from '../../domain/trials/index.js'
 import { coverageText } from '../../domain/risk/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import type { Failure } from '../http.js'

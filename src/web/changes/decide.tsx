@@ -1,11 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { isOpen } from '../../core/approval/index.js'
-import {
-  consequenceOf,
-  possibleActions,
-  shownState,
-  type ChangeAction,
-} from '../../domain/wording/review/index.js'
+import { consequenceOf } from '../../domain/review/index.js'
+import { possibleActions, shownState, type ChangeAction } from '../../domain/changes/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { useLinkedReview } from '../batch/review-linked.js'
 import { Promote, UndoLink } from '../follow-ups/links.js'

@@ -1,12 +1,8 @@
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { isLayoutPath } from '../../core/approval/index.js'
-import {
-  contentLine,
-  releaseContext,
-  splitIntoFiles,
-  type ShownDiff,
-} from '../../domain/wording/review/index.js'
+import { contentLine, type ShownDiff } from '../../domain/differences/index.js'
+import { releaseContext, splitIntoFiles } from '../../domain/review/index.js'
 import type { Finding } from '../../domain/risk/index.js'
 import { FileDiff } from '../parts/file-diff.js'
 import { editOf, ValueDiff, type PathDifference } from '../parts/value-diff.js'

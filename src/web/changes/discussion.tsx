@@ -1,17 +1,11 @@
 /** The events and comments of a change, in log order. */
 import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'
-import {
-  differenceText,
-  escapeLine,
-  isSameContent,
-  plainWords,
-  stageText,
-  verifiedComment,
-  waivedStageText,
-  whyNotCounted,
-  signedRating,
-} from '../../domain/wording/review/index.js'
+import { differenceText, isSameContent } from '../../domain/review/index.js'
+import { escapeLine, plainWords } from '../../domain/wording/index.js'
+import { stageText, waivedStageText } from '../../domain/rollouts/words/index.js'
+import { verifiedComment, whyNotCounted } from '../../domain/changes/index.js'
+import { signedRating } from '../../domain/risk/words/index.js'
 import type { ChangeView, CommentView, DecisionView } from '../../domain/queries/index.js'
 import { Panel } from '../parts/layout.js'
 import { Age } from '../parts/time.js'

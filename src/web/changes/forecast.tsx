@@ -1,5 +1,5 @@
 import { useMemo } from 'preact/hooks'
-import { forecastTexts } from '../../domain/wording/review/index.js'
+import { forecastTexts } from '../../domain/rollouts/words/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { Advice } from '../parts/advice.js'
 

@@ -4,9 +4,10 @@ import {
   warnOfLeftOut,
   warnOfOtherVersions,
 } from '../../client/api/in-browser.js'
-import { escapeLine, revokedKeyText, shownReport } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { revokedKeyText, shownReport } from '../../domain/changes/index.js'
 import { hasOnlySecrets } from '../../domain/risk/index.js'
-import { isTrueCopyText } from '../../domain/wording/documents/index.js'
+import { isTrueCopyText } from '../../domain/governance/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Advice } from '../parts/advice.js'
 import { Notice } from '../parts/layout.js'

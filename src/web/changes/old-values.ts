@@ -7,15 +7,14 @@ import {
   withDelivery,
   type DeliverySource,
 } from '../../client/api/in-browser.js'
+import { isShownAsDiff } from '../../domain/changes/index.js'
+import { withDoubt } from '../../domain/review/index.js'
 import {
-  isShownAsDiff,
-  withDoubt,
   restoredBase,
   skipsEndedValues,
-  type ClaimedDiff,
   type RollbackWrites,
-  type ShownDiff,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/rollbacks/index.js'
+import type { ClaimedDiff, ShownDiff } from '../../domain/differences/index.js'
 import { fetchBytes } from '../http.js'
 import { nodeClient } from '../node-client.js'
 import { valueIn } from '../settled.js'

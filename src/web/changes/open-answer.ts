@@ -5,17 +5,15 @@ import {
   compareRevisions,
   compareWithCurrent,
   openChange,
-  rollbackWrites,
-  withoutProof,
   type RequestedChange,
-  type RollbackWrites,
   type RevisionDifference,
-  type ShownDiff,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/review/index.js'
+import { rollbackWrites, type RollbackWrites } from '../../domain/rollbacks/index.js'
+import { withoutProof, type ShownDiff } from '../../domain/differences/index.js'
 import type { ChangeView, EntryView } from '../../domain/queries/index.js'
 import { readReport, type RiskReport } from '../../domain/risk/index.js'
 import { envelopeFromJson, fromBase64, type Envelope, type Json } from '../../core/signing/index.js'
-import type { ChangeAnswer } from '../../server/api/admin/index.js'
+import type { ChangeAnswer } from '../../server/api/status-port/index.js'
 import { failureOf, fetchJson, type Settled } from '../http.js'
 import { momentText } from '../parts/moments.js'
 

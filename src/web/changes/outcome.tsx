@@ -1,19 +1,17 @@
 /** Shows how a change ended or when it took effect, with the verified receipt. */
 import { restoreId } from '../../core/approval/index.js'
-import { keepsRunningText } from '../../domain/wording/documents/index.js'
+import { keepsRunningText } from '../../domain/deployments/words/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import {
   curedText,
-  endText,
-  escapeLine,
   isExplainedByUnits,
-  keptText,
-  plainWords,
   rolloutPhrase,
   selectionText,
   stageText,
   waiverNeedsText,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/rollouts/words/index.js'
+import { endText, keptText } from '../../domain/changes/index.js'
+import { escapeLine, plainWords } from '../../domain/wording/index.js'
 import type { ChangeView, RolloutView, StandingView } from '../../domain/queries/index.js'
 import { Notice } from '../parts/layout.js'
 import { Advice } from '../parts/advice.js'

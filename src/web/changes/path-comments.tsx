@@ -1,6 +1,7 @@
 /** The comments on one path, beside its difference. */
 import { useRef, useState } from 'preact/hooks'
-import { escapeLine, verifiedComment } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { verifiedComment } from '../../domain/changes/index.js'
 import type { CommentView } from '../../domain/queries/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Age } from '../parts/time.js'

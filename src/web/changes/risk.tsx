@@ -4,14 +4,14 @@ import { counted } from '../../base/wording.js'
 import {
   basisFacts,
   briefVerdictText,
-  escapeLine,
-  findingsOfChecks,
-  findingsOfMarks,
   raisedRiskText,
-  shownReport,
   unevaluatedTexts,
-  findingsOfTrials,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/risk/words/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { findingsOfChecks } from '../../domain/checks/index.js'
+import { findingsOfMarks } from '../../domain/review/index.js'
+import { shownReport } from '../../domain/changes/index.js'
+import { findingsOfTrials } from '../../domain/trials/index.js'
 import { riskLabel, type Finding, type RiskReport, type Severity } from '../../domain/risk/index.js'
 import { Badge } from '../parts/badge.js'
 import { Fold } from '../parts/layout.js'

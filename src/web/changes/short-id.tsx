@@ -1,8 +1,8 @@
 /** Resolves an id prefix in a link to its change, or offers a choice among several. */
 import { useEffect } from 'preact/hooks'
 import { listOf, membersOf } from '../../base/unknown-json.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
-import type { ChangeAnswer, ChangeCandidate } from '../../server/api/admin/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import type { ChangeAnswer, ChangeCandidate } from '../../server/api/status-port/index.js'
 import { useAnswer, type Failure } from '../http.js'
 import { Advice } from '../parts/advice.js'
 import { Answered, FailureNote } from '../parts/answered.js'

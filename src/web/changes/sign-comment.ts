@@ -1,7 +1,8 @@
 /** Signs a comment on the revision that its writer has read, and never the same comment twice. */
 import { CountersignError } from '../../base/errors.js'
 import { composeComment } from '../../client/api/in-browser.js'
-import { verifiedComment, type Signatory } from '../../domain/wording/review/index.js'
+import { verifiedComment } from '../../domain/changes/index.js'
+import type { Signatory } from '../../domain/review/index.js'
 import type { Settled } from '../http.js'
 import { send, type Signer } from '../keys/signer.js'
 import { settle, valueIn } from '../settled.js'

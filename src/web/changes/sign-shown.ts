@@ -9,15 +9,10 @@ import {
   notAfterBy,
   type Composed,
 } from '../../client/api/in-browser.js'
-import {
-  consequenceOf,
-  meaningOf,
-  movedSince,
-  refuseUnread,
-  type ChangeAction,
-  type Consequence,
-} from '../../domain/wording/review/index.js'
-import type { ChangeAnswer } from '../../server/api/admin/index.js'
+import { consequenceOf, movedSince, type Consequence } from '../../domain/review/index.js'
+import { meaningOf, type ChangeAction } from '../../domain/changes/index.js'
+import { refuseUnread } from '../../domain/differences/index.js'
+import type { ChangeAnswer } from '../../server/api/status-port/index.js'
 import { failureOf, fetchJson, type Failure, type Settled } from '../http.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'

@@ -1,11 +1,7 @@
 /** The signer, cluster and expiry of a message. They are shown first, and then signed as shown. */
 import { useMemo } from 'preact/hooks'
 import { clocksDifferMs, notAfterBy } from '../../client/api/in-browser.js'
-import {
-  signatoryText,
-  type ShownSignatory,
-  type Signatory,
-} from '../../domain/wording/review/index.js'
+import { signatoryText, type ShownSignatory, type Signatory } from '../../domain/review/index.js'
 import type { Signer } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
 import { useLive } from '../store.js'

@@ -1,9 +1,6 @@
 /** Says what a person has just signed, and what it did. */
-import {
-  meaningOf,
-  type ChangeAction,
-  type Consequence,
-} from '../../domain/wording/review/index.js'
+import { meaningOf, type ChangeAction } from '../../domain/changes/index.js'
+import type { Consequence } from '../../domain/review/index.js'
 import type { Submitted } from '../keys/signer.js'
 import type { OpenedChange } from './open-answer.js'
 

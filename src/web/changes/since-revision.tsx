@@ -6,7 +6,7 @@ import {
   type RevisionDifference,
   type TermDifference,
   type WriteDifference,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { ValueDiff } from '../parts/value-diff.js'
 import { useSentences } from './use-sentences.js'

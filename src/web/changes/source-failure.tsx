@@ -1,5 +1,6 @@
 /** Warns that units fail with the values that a change promotes. */
-import { adoptionText, findSourceFailure } from '../../domain/wording/review/index.js'
+import { adoptionText } from '../../domain/rollouts/words/index.js'
+import { findSourceFailure } from '../../domain/promotions/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { fetchJson } from '../http.js'

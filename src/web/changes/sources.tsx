@@ -1,5 +1,5 @@
 /** The changes whose values a promotion takes, and how those have stood. */
-import { stoodSentences } from '../../domain/wording/review/index.js'
+import { stoodSentences } from '../../domain/promotions/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { Fold } from '../parts/layout.js'
 import { shortTimeText, Units } from '../parts/units.js'

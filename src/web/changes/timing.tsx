@@ -1,4 +1,4 @@
-import { timingText } from '../../domain/wording/review/index.js'
+import { timingText } from '../../domain/changes/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { Notice } from '../parts/layout.js'
 

@@ -1,16 +1,16 @@
 /** What the services found when they tried a change. It stands directly above the difference. */
+import { escapeLine } from '../../domain/wording/index.js'
 import {
-  escapeLine,
   foldTrials,
-  shownSimulations,
   shownTrials,
   speaksAgainst,
   trialAdvice,
   trialsUnfoldedMax,
-  writeFinding,
-  type ChangeAction,
   type TrialRow,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/trials/index.js'
+import { shownSimulations } from '../../domain/flags/words/index.js'
+import { writeFinding } from '../../domain/checks/index.js'
+import type { ChangeAction } from '../../domain/changes/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { Advice } from '../parts/advice.js'
 import { Badge, type Tone } from '../parts/badge.js'

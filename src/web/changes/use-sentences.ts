@@ -1,8 +1,8 @@
 /** Computes the sentences about a diff in the browser, as the command line does. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { computeClusterId, type Genesis, type Path } from '../../core/approval/index.js'
-import type { Sentence } from '../../domain/wording/documents/index.js'
-import { sentencesOf, type WrittenDiff } from '../../domain/wording/review/index.js'
+import type { Sentence } from '../../domain/wording/index.js'
+import { sentencesOf, type WrittenDiff } from '../../domain/review/index.js'
 import { asJson, encodeCanonical } from '../../core/signing/index.js'
 import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'

@@ -3,11 +3,11 @@ import { Fragment, type ComponentChildren } from 'preact'
 import { shortCommit, shortDigest } from '../../domain/deployments/index.js'
 import {
   emergencyText,
-  escapeLine,
   overtakerName,
   type Emergency,
   type MarkedDeployment,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/deployments/words/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { Signatures } from '../changes/change-table.js'
 import { Badge } from '../parts/badge.js'
 import type { Column } from '../parts/table.js'

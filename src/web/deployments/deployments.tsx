@@ -1,7 +1,7 @@
 import { maxOf } from '../../base/lists.js'
 import { deploymentsPrefix, readReference } from '../../domain/deployments/index.js'
 import { releasePath } from '../../domain/kubernetes/index.js'
-import type { DeploymentsAnswer } from '../../server/api/admin/index.js'
+import type { DeploymentsAnswer } from '../../server/api/status-port/index.js'
 import { walk } from '../changes/change-table.js'
 import { Filter, SearchField } from '../find/search-field.js'
 import { Pages } from '../find/pages.js'

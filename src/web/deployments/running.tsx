@@ -1,5 +1,5 @@
 /** What the replicas of a target say they run. */
-import type { RunningAtTarget } from '../../domain/wording/review/index.js'
+import type { RunningAtTarget } from '../../domain/services/index.js'
 import { UserText } from '../parts/user-text.js'
 import { Sentence } from '../services/cell-facts.js'
 import { serviceLink } from '../services/links.js'

@@ -1,14 +1,14 @@
 /** What each target is approved to run now, a single artifact or a whole release, beside what its replicas run. */
 import { releaseRows, shortCommit, shortDigest } from '../../domain/deployments/index.js'
 import type { ServiceList } from '../../domain/queries/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import {
-  escapeLine,
   overtakenWarning,
-  runningByTarget,
   type MarkedDeployment,
   type MarkedReleases,
-} from '../../domain/wording/review/index.js'
-import type { DeploymentsAnswer } from '../../server/api/admin/index.js'
+} from '../../domain/deployments/words/index.js'
+import { runningByTarget } from '../../domain/services/index.js'
+import type { DeploymentsAnswer } from '../../server/api/status-port/index.js'
 import { Badge } from '../parts/badge.js'
 import { Notice, Panel } from '../parts/layout.js'
 import { Table, type Column } from '../parts/table.js'

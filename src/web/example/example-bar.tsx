@@ -1,6 +1,6 @@
 /** The bar above every view of an example cluster. It switches between its people, and leads to the next approval. */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { WaitingAnswer, WaitingRow } from '../../server/api/admin/index.js'
+import type { WaitingAnswer, WaitingRow } from '../../server/api/status-port/index.js'
 import { fetchJson } from '../http.js'
 import { readKeyFile } from '../keys/key-files.js'
 import { takeSigner, useSigner } from '../keys/signer.js'

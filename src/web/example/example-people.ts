@@ -1,5 +1,5 @@
 /** The people of an example cluster, whose keys its nodes give to a browser on the same machine. */
-import type { ExampleAnswer } from '../../server/api/admin/index.js'
+import type { ExampleAnswer } from '../../server/api/status-port/index.js'
 import { fetchJson } from '../http.js'
 import { createState } from '../state.js'
 

@@ -1,6 +1,6 @@
 /** Conditions that need an operator's attention now. Usually there are none. */
-import { triggerText } from '../../domain/wording/review/index.js'
-import { ongoingText } from '../../domain/wording/documents/index.js'
+import { triggerText } from '../../domain/incidents/words/index.js'
+import { ongoingText } from '../../domain/incidents/index.js'
 import { Notice } from '../parts/layout.js'
 import { Time } from '../parts/time.js'
 import { TitleLink } from '../parts/user-text.js'

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
-import { escapeLine } from '../../domain/wording/review/index.js'
-import type { ValuesAnswer } from '../../server/api/admin/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import type { ValuesAnswer } from '../../server/api/status-port/index.js'
 import { useAnswer, type Failure } from '../http.js'
 import { Id, StateBadge } from '../parts/badge.js'
 import { Age } from '../parts/time.js'

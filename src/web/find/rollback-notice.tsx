@@ -1,5 +1,6 @@
-import { escapeLine, triggerText } from '../../domain/wording/review/index.js'
-import type { RollbacksAnswer } from '../../server/api/admin/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { triggerText } from '../../domain/incidents/words/index.js'
+import type { RollbacksAnswer } from '../../server/api/status-port/index.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'

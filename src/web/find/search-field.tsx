@@ -1,6 +1,6 @@
 /** The search field above a list. Its text goes into the URL, so that a link and Back show the same list. */
 import { useEffect, useRef } from 'preact/hooks'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { submitTo } from '../parts/layout.js'
 import { typedLengthMax } from './search.js'
 

@@ -1,4 +1,4 @@
-import type { ChangesView, SearchAnswer } from '../../server/api/admin/index.js'
+import type { ChangesView, SearchAnswer } from '../../server/api/status-port/index.js'
 import { useAnswer, type Failure } from '../http.js'
 import { givenValues, routeWith, type QueryValues } from '../routes.js'
 import type { ChangeRow } from '../store.js'

@@ -1,6 +1,8 @@
 /** The top of the overview: changes that wait for the owner of the open key, and those that wait for others. */
-import { escapeLine, standingWarning, onlyAlarms } from '../../domain/wording/review/index.js'
-import type { WaitingAnswer, WaitingList, WaitingRow } from '../../server/api/admin/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { standingWarning } from '../../domain/changes/index.js'
+import { onlyAlarms } from '../../domain/rollbacks/index.js'
+import type { WaitingAnswer, WaitingList, WaitingRow } from '../../server/api/status-port/index.js'
 import { ChangeTable, State } from '../changes/change-table.js'
 import { JoinRequest, useJoinRequests } from '../join/requests.js'
 import { CannotSign, useKeyObstacle } from '../keys/can-sign.js'

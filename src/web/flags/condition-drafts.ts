@@ -7,7 +7,7 @@ import {
   type BoundName,
   type Condition,
 } from '../../domain/flags/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 
 export interface Comparison {
   readonly label: string

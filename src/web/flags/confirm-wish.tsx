@@ -1,7 +1,8 @@
 /** Shows what a toggle or step would write under a switch, and signs it. */
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { flagKeyOf, readRuled } from '../../domain/flags/index.js'
-import { escapeLine, valueIn } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { valueIn } from '../../domain/differences/index.js'
 import { Differences } from '../changes/differences.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
 import type { Signer } from '../keys/signer.js'

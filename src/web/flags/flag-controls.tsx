@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import type { Json } from '../../core/signing/index.js'
 import { toggleOf, type Targeted } from '../../domain/flags/index.js'
-import { flagStateTexts } from '../../domain/wording/documents/index.js'
+import { flagStateTexts } from '../../domain/flags/words/index.js'
 import { submitTo } from '../parts/layout.js'
 import { percentOf, takesPercent } from './flag-now.js'
 import type { Wishing } from './use-wish.js'

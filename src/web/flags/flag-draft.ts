@@ -1,7 +1,7 @@
 /** Converts a flag to the fields of its editor and back. */
 import type { Json } from '../../core/signing/index.js'
 import { hasVariants, readRuled, withRules, type StoredFlag } from '../../domain/flags/index.js'
-import { escapeLine, revealingJson } from '../../domain/wording/review/index.js'
+import { escapeLine, revealingJson } from '../../domain/wording/index.js'
 import { readTypedJson } from '../../client/api/in-browser.js'
 import { draftsOf, problemOf, ruleOf, type RuleDraft } from './rule-drafts.js'
 

@@ -1,6 +1,6 @@
 /** The fields of a flag's rules and variants. */
-import { ruleText } from '../../domain/wording/documents/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { ruleText } from '../../domain/flags/words/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { Field } from '../parts/layout.js'
 import { linkTo } from '../routes.js'
 import { noCondition, type ConditionDraft } from './condition-drafts.js'

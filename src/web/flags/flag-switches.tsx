@@ -8,8 +8,9 @@ import {
   type Targeted,
 } from '../../domain/flags/index.js'
 import type { RelatedChange, StandingView } from '../../domain/queries/index.js'
-import { choosersText } from '../../domain/wording/documents/index.js'
-import { escapeLine, isStandingValid } from '../../domain/wording/review/index.js'
+import { choosersText } from '../../domain/governance/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { isStandingValid } from '../../domain/changes/index.js'
 import { Panel } from '../parts/layout.js'
 import { linkTo } from '../routes.js'
 import { ApprovalRows } from '../standing/approval-rows.js'

@@ -1,6 +1,6 @@
 /** Offers to copy a flag into an environment that lacks it, if a rule promotes it there. */
 import { findPromotionTargets } from '../../client/changes/index.js'
-import type { FlagCell } from '../../server/api/admin/index.js'
+import type { FlagCell } from '../../server/api/status-port/index.js'
 import { nodeClient } from '../node-client.js'
 import { linkTo } from '../routes.js'
 import { useSettled } from '../settled.js'

@@ -4,7 +4,7 @@ import { badInput } from '../../base/failures.js'
 import { readCurrent, readStoredFlag } from '../../client/api/in-browser.js'
 import type { Json } from '../../core/signing/index.js'
 import { isUnderFlags, joinFolder, type StoredFlag } from '../../domain/flags/index.js'
-import { valueIn } from '../../domain/wording/review/index.js'
+import { valueIn } from '../../domain/differences/index.js'
 import { nodeClient } from '../node-client.js'
 
 export interface ReadFlag {

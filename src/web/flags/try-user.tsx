@@ -8,8 +8,9 @@ import {
   readRuled,
   withRules,
 } from '../../domain/flags/index.js'
-import { ruleText } from '../../domain/wording/documents/index.js'
-import { contentLine, escapeLine } from '../../domain/wording/review/index.js'
+import { ruleText } from '../../domain/flags/words/index.js'
+import { contentLine } from '../../domain/differences/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { Field, Panel } from '../parts/layout.js'
 
 const idAttribute = 'targetingKey'

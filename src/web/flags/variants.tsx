@@ -1,5 +1,5 @@
 /** The fields of the values that a flag can give. */
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { Field } from '../parts/layout.js'
 import { newVariant, problemOfVariant, type FlagDraft, type VariantDraft } from './flag-draft.js'
 

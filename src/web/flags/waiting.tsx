@@ -1,4 +1,4 @@
-import type { FlagCell } from '../../server/api/admin/index.js'
+import type { FlagCell } from '../../server/api/status-port/index.js'
 import { Badge } from '../parts/badge.js'
 import { TitleLink } from '../parts/user-text.js'
 

@@ -12,7 +12,7 @@ import {
   type StoredFlag,
 } from '../../domain/flags/index.js'
 import type { EntryView, StandingView } from '../../domain/queries/index.js'
-import type { FlagCell } from '../../server/api/admin/index.js'
+import type { FlagCell } from '../../server/api/status-port/index.js'
 import { nodeClient } from '../node-client.js'
 import { mayChoose } from '../standing/standing-list.js'
 

@@ -8,8 +8,9 @@ import {
   type Candidate,
 } from '../../client/changes/index.js'
 import { folderOfLayout, isLayoutPath } from '../../core/approval/index.js'
-import { flagWordsOf } from '../../domain/wording/documents/index.js'
-import { contentLine, escapeLine, valueIn } from '../../domain/wording/review/index.js'
+import { flagWordsOf } from '../../domain/flags/words/index.js'
+import { contentLine, valueIn } from '../../domain/differences/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Advice } from '../parts/advice.js'
 import { Answered, Empty, FailureNote } from '../parts/answered.js'

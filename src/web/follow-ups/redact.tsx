@@ -18,9 +18,8 @@ import {
 import { toHex } from '../../core/signing/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
-import { levelTooLow } from '../../domain/wording/documents/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
-import type { StatusView } from '../../server/api/admin/index.js'
+import { escapeLine, levelTooLow } from '../../domain/wording/index.js'
+import type { StatusView } from '../../server/api/status-port/index.js'
 import {
   partsOfRedaction,
   placesToRewrite,

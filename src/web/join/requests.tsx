@@ -9,7 +9,7 @@ import {
   type JoinRequestRow,
   type OpenedRequest,
 } from '../../client/api/invitations/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { useAnswer } from '../http.js'
 import { Notice } from '../parts/layout.js'
 import { useBeat } from '../parts/time.js'

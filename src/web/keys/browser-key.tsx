@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
-import { escapeLine } from '../../domain/wording/review/index.js'
-import { keyKindText } from '../../domain/wording/documents/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { keyKindText } from '../../domain/governance/index.js'
 import type { KeyStanding } from '../../domain/queries/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import { useLogin } from '../login/login.js'

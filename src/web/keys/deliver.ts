@@ -5,7 +5,7 @@
 import type { Composed } from '../../client/api/in-browser.js'
 import { membersOf } from '../../base/unknown-json.js'
 import { toBase64 } from '../../core/signing/index.js'
-import type { ChangeAnswer } from '../../server/api/admin/index.js'
+import type { ChangeAnswer } from '../../server/api/status-port/index.js'
 import { fetchJson, postJson, type Failure, type Settled } from '../http.js'
 import { outageText } from '../nodes/majority.js'
 import { createState } from '../state.js'

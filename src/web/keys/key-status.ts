@@ -1,7 +1,7 @@
 /** What the cluster knows about the open key. It is fetched once for the whole page, and follows the log. */
 import { useEffect } from 'preact/hooks'
 import type { Person, PersonKey } from '../../core/approval/index.js'
-import type { ChangeRow, CurrentAnswer } from '../../server/api/admin/index.js'
+import type { ChangeRow, CurrentAnswer } from '../../server/api/status-port/index.js'
 import type { KeyStanding } from '../../domain/queries/index.js'
 import { fetchJson, type Failure } from '../http.js'
 import { createState } from '../state.js'

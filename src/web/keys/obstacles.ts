@@ -3,7 +3,7 @@
  * the nodes check every message again.
  */
 import { isKeyAdmitted, type KeyUse } from '../../core/approval/index.js'
-import type { ChangeAction } from '../../domain/wording/review/index.js'
+import type { ChangeAction } from '../../domain/changes/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { momentText } from '../parts/moments.js'
 import type { KeyStatus, RegisteredKey } from './key-status.js'

@@ -1,6 +1,6 @@
 import type { Composed } from '../../client/api/in-browser.js'
 import { previewBytes } from '../../core/signing/index.js'
-import type { PreviewAnswer } from '../../server/api/admin/index.js'
+import type { PreviewAnswer } from '../../server/api/status-port/index.js'
 import { postJson, type Settled } from '../http.js'
 import { unlocking } from './read-token.js'
 import { signed, withSigned, type Signer } from './signer.js'

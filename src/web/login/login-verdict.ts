@@ -1,12 +1,12 @@
 /** Shows approvers whose login comes with a change. The node checks the token, because the page reaches nobody else. */
 import type { ProposeBody } from '../../core/approval/index.js'
 import {
+  confirmedVerdict,
   loginKeyIn,
   unconfirmedVerdict,
-  confirmedVerdict,
-  type LoginVerdict,
   type Confirmed,
-} from '../../domain/wording/review/index.js'
+  type LoginVerdict,
+} from '../../domain/logins/index.js'
 import { postJson } from '../http.js'
 import { useSettled } from '../settled.js'
 

@@ -1,6 +1,6 @@
 /** The login at the company's provider. Its session is a cookie that no script can read. */
 import { useEffect } from 'preact/hooks'
-import type { LoggedIn, LoginAnswer, LoginStarted } from '../../server/api/admin/index.js'
+import type { LoggedIn, LoginAnswer, LoginStarted } from '../../server/api/status-port/index.js'
 import { addressOf } from '../addresses.js'
 import { fetchJson, postJson, type Failure } from '../http.js'
 import { useBeat } from '../parts/time.js'

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import { documentsIn } from '../../core/approval/index.js'
 import { proposalOfLogin, type OpenedLoginRequest } from '../../client/api/invitations/index.js'
-import type { LoginHolder } from '../../domain/wording/review/index.js'
+import type { LoginHolder } from '../../domain/logins/index.js'
 import { Answered } from '../parts/answered.js'
 import { Notice } from '../parts/layout.js'
 import { GroupChoices } from '../people/group-choices.js'

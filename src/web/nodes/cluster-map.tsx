@@ -2,13 +2,13 @@
  * A map of the cluster: the leader, each node's progress, and silent links. The table beside it says the same in words.
  */
 import { maxOf } from '../../base/lists.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { Badge } from '../parts/badge.js'
 import { Table } from '../parts/table.js'
 import { duration } from '../parts/time.js'
 import { linkTo } from '../routes.js'
 import type { StatusView } from '../store.js'
-import { silentAfterMs } from '../../domain/wording/review/index.js'
+import { silentAfterMs } from '../../domain/cluster-health/index.js'
 import { linksOf, type Member, type NodeLink } from './members.js'
 
 const width = 360

@@ -1,4 +1,4 @@
-import { lastBackupText } from '../../domain/wording/review/index.js'
+import { lastBackupText } from '../../domain/cluster-health/index.js'
 import { Panel } from '../parts/layout.js'
 import { useLive } from '../store.js'
 import { ClusterMap, NodeTable } from './cluster-map.js'

@@ -1,4 +1,4 @@
-import { isFullyHealthy } from '../../domain/wording/review/index.js'
+import { isFullyHealthy } from '../../domain/cluster-health/index.js'
 import { Badge } from '../parts/badge.js'
 import { Time } from '../parts/time.js'
 import { linkTo } from '../routes.js'

@@ -1,6 +1,6 @@
 /** One row per node: from its own report if it answers, else from what this node sees of it. */
 import { maxOf } from '../../base/lists.js'
-import { isProgressKnown, roleWord, silentAfterMs } from '../../domain/wording/review/index.js'
+import { isProgressKnown, roleWord, silentAfterMs } from '../../domain/cluster-health/index.js'
 import type { OtherNode, StatusView } from '../store.js'
 
 export interface Member {

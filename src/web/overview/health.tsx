@@ -1,5 +1,5 @@
 /** The health of the services and the running rollouts, in a few lines. */
-import { serviceRolloutText } from '../../domain/wording/review/index.js'
+import { serviceRolloutText } from '../../domain/services/index.js'
 import type { ServiceList, ServiceRollout } from '../../domain/queries/index.js'
 import type { Answer } from '../http.js'
 import { Panel } from '../parts/layout.js'

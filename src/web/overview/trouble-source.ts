@@ -1,6 +1,6 @@
 /** Adapts the node's HTTP routes to what `readTrouble` asks for. */
 import type { TroubleSource } from '../../client/api/in-browser.js'
-import type { IncidentAnswer, TimelineAnswer } from '../../server/api/admin/index.js'
+import type { IncidentAnswer, TimelineAnswer } from '../../server/api/status-port/index.js'
 import { routeWith } from '../routes.js'
 import { nodeClient, readRoute } from '../node-client.js'
 

@@ -1,7 +1,8 @@
 /** The top of the overview during trouble. It has the words of `countersign status`, with buttons for its commands. */
 import { useMemo } from 'preact/hooks'
 import { readTrouble } from '../../client/api/in-browser.js'
-import type { Phrase, Trouble, TroubleStep } from '../../domain/wording/review/index.js'
+import type { Phrase } from '../../domain/wording/index.js'
+import type { Trouble, TroubleStep } from '../../domain/trouble/index.js'
 import type { ServiceList } from '../../domain/queries/index.js'
 import { CannotSign, useKeyObstacle } from '../keys/can-sign.js'
 import { useSigner } from '../keys/signer.js'

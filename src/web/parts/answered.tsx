@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { plainWords } from '../../domain/wording/review/index.js'
+import { plainWords } from '../../domain/wording/index.js'
 import type { Answer, Failure } from '../http.js'
 import { WaysToRead } from '../login/ways-to-read.js'
 import { Advice } from './advice.js'

@@ -1,7 +1,8 @@
 import type { ComponentChildren } from 'preact'
 import type { PageReport } from '../../core/audit/receipt/in-browser.js'
 import { shortId } from '../../base/short-id.js'
-import { escapeLine, plainReason, shownState } from '../../domain/wording/review/index.js'
+import { escapeLine, plainReason } from '../../domain/wording/index.js'
+import { shownState } from '../../domain/changes/index.js'
 
 /** `good`: nothing to do. `open`: in progress. `warn`: late or risky. `bad`: needs attention now. */
 export type Tone = 'good' | 'open' | 'warn' | 'bad' | 'plain'

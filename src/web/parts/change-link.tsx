@@ -1,6 +1,6 @@
 /** Names a change by its title, of which a node's sentence or a list has only the id. */
 import { useEffect, useState } from 'preact/hooks'
-import type { ChangesView } from '../../server/api/admin/index.js'
+import type { ChangesView } from '../../server/api/status-port/index.js'
 import { fetchJson } from '../http.js'
 import { linkTo, routeWith } from '../routes.js'
 import { Id } from './badge.js'

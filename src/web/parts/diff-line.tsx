@@ -1,6 +1,7 @@
 /** One line of a diff, and text whose numbers are never broken across lines. */
 import type { ComponentChild } from 'preact'
-import { numbersIn, type DiffLine, type DiffPart } from '../../domain/wording/review/index.js'
+import { numbersIn } from '../../domain/wording/index.js'
+import type { DiffLine, DiffPart } from '../../domain/differences/index.js'
 
 export const tagOf = { '+': 'ins', '-': 'del', ' ': 'span' } as const
 

@@ -1,12 +1,8 @@
 /** The lines of a diff, with each risk finding beside its line. Unchanged lines are folded. */
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import {
-  placeFindings,
-  type ContentDifference,
-  type DiffLine,
-  type PlacedFindings,
-} from '../../domain/wording/review/index.js'
+import { placeFindings, type PlacedFindings } from '../../domain/risk/words/index.js'
+import type { ContentDifference, DiffLine } from '../../domain/differences/index.js'
 import type { Finding } from '../../domain/risk/index.js'
 import { Line } from './diff-line.js'
 import { RiskFindings } from './risk-findings.js'

@@ -1,14 +1,14 @@
 /** The settings of a change as their file, with findings and comments at their lines. */
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
+import { escapeLine } from '../../domain/wording/index.js'
 import {
-  escapeLine,
   foldFile,
   summarizeFile,
   type FileRow,
   type Fold,
   type ShownFile,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/review/index.js'
 import { layoutPathOf } from '../../core/approval/index.js'
 import type { Finding } from '../../domain/risk/index.js'
 import { Line } from './diff-line.js'

@@ -1,7 +1,7 @@
 /** Shows the wording that the page shares with the terminal. */
 import type { ComponentChildren } from 'preact'
 import { isTicket } from '../../core/approval/index.js'
-import { renderPhrase, type Mark, type Phrase } from '../../domain/wording/review/index.js'
+import { renderPhrase, type Mark, type Phrase } from '../../domain/wording/index.js'
 import { linkTo } from '../routes.js'
 import { Advice } from './advice.js'
 import { ChangeLink } from './change-link.js'

@@ -7,8 +7,8 @@ import {
   type ShownField,
   type ShownObject,
   type ShownRelease,
-  type SourceFact,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/review/index.js'
+import type { SourceFact } from '../../domain/deployments/words/index.js'
 import { Unbroken } from './diff-line.js'
 import { Lines, Remarks } from './diff-lines.js'
 

@@ -5,7 +5,7 @@ import {
   requestGroupNames,
   requestRows,
   requestTones,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/rollouts/words/index.js'
 import {
   intervalMs,
   type RequestInterval,

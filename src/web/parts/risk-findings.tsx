@@ -1,9 +1,6 @@
-import {
-  checkLabel,
-  escapeLine,
-  isOfCheck,
-  severityText,
-} from '../../domain/wording/review/index.js'
+import { checkLabel, isOfCheck } from '../../domain/checks/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { severityText } from '../../domain/risk/words/index.js'
 import type { Finding, Rating } from '../../domain/risk/index.js'
 import { Advice } from './advice.js'
 import { Unbroken } from './diff-line.js'

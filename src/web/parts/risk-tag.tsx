@@ -1,4 +1,4 @@
-import { raisedRiskText } from '../../domain/wording/review/index.js'
+import { raisedRiskText } from '../../domain/risk/words/index.js'
 import type { Rating } from '../../domain/risk/index.js'
 import { toneOfRating } from './risk-findings.js'
 

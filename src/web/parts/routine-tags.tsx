@@ -1,5 +1,6 @@
 /** Marks the use of a standing approval, and a change that ends by itself. */
-import { endText, escapeLine } from '../../domain/wording/review/index.js'
+import { endText } from '../../domain/changes/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import type { EndView } from '../../domain/queries/index.js'
 import { linkTo } from '../routes.js'
 import { ageText } from './moments.js'

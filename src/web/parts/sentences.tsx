@@ -1,6 +1,7 @@
 /** The sentences about a change to a document under `/sys/`. Users' text is shown under them, as a value. */
-import type { Sentence } from '../../domain/wording/documents/index.js'
-import { compareValues, escapeLine, repeats } from '../../domain/wording/review/index.js'
+import { escapeLine, type Sentence } from '../../domain/wording/index.js'
+import { compareValues } from '../../domain/differences/index.js'
+import { repeats } from '../../domain/review/index.js'
 import type { Finding } from '../../domain/risk/index.js'
 import { Advice } from './advice.js'
 import { Line, Unbroken } from './diff-line.js'

@@ -2,14 +2,14 @@
 import { useRef } from 'preact/hooks'
 import {
   adoptionText,
-  escapeLine,
   isWorthShowing,
   livenessOf,
   nextStepTexts,
   stragglerStateText,
   waitsForText,
   type Liveness,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/rollouts/words/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import type { Adoption, Straggler } from '../../domain/rollouts/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { useAnswer } from '../http.js'

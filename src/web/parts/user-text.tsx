@@ -1,6 +1,6 @@
 /** Text that users wrote. It is escaped and has its own direction, so it cannot reorder the words around it. */
 import type { ComponentChildren } from 'preact'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { linkTo } from '../routes.js'
 
 /** A title or a name, within a line. */

@@ -2,31 +2,31 @@
 import { ConfirmedKey } from '../login/confirmed-key.js'
 import type { ComponentChildren } from 'preact'
 import { useContext, useMemo, useState } from 'preact/hooks'
-import type { Sentence } from '../../domain/wording/documents/index.js'
+import { escapeLine, type Fact, type Sentence } from '../../domain/wording/index.js'
 import { deploymentAt } from '../../domain/deployments/index.js'
 import {
   approvedImages,
-  compareContents,
   deploymentFacts,
-  escapeLine,
-  isSameWritten,
   newKeyCheck,
   newNodeCheck,
   newRecipientCheck,
   releaseContext,
-  retypedText,
+  repeats,
   shownRelease,
   unverifiedReleaseText,
+  type ReleaseContext,
+} from '../../domain/review/index.js'
+import {
+  compareContents,
+  isSameWritten,
+  retypedText,
   unverifiedText,
   wholeContent,
   type ContentDifference,
   type DiffLine,
-  type Fact,
-  type ReleaseContext,
   type ShownDiff,
   type WrittenContent,
-  repeats,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/differences/index.js'
 import type { Finding } from '../../domain/risk/index.js'
 import { Parts, tagOf } from './diff-line.js'
 import { Lines, Remarks } from './diff-lines.js'

@@ -2,7 +2,8 @@
 import type { ComponentChildren } from 'preact'
 import { checkAuthorByRules, effectiveRules, type Person } from '../../core/approval/index.js'
 import type { AffectedChange } from '../../client/changes/index.js'
-import { escapeLine, outlookText, plainWords } from '../../domain/wording/review/index.js'
+import { escapeLine, plainWords } from '../../domain/wording/index.js'
+import { outlookText } from '../../domain/changes/index.js'
 import {
   delayText,
   findEffects,

@@ -6,7 +6,7 @@ import {
   signWithdrawal,
   type SignedTerms,
 } from '../../client/api/invitations/index.js'
-import type { InvitationsAnswer } from '../../server/api/admin/index.js'
+import type { InvitationsAnswer } from '../../server/api/status-port/index.js'
 import { isOpenInvitation, subjectText, verifyRecords } from '../../tasks/people/index.js'
 import { postJson } from '../http.js'
 import { signatureOf, useSigner, type Signer } from '../keys/signer.js'

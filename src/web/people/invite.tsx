@@ -11,7 +11,7 @@ import {
   signInvitation,
   type Terms,
 } from '../../client/api/invitations/index.js'
-import { escapeLine, plainWords } from '../../domain/wording/review/index.js'
+import { escapeLine, plainWords } from '../../domain/wording/index.js'
 import { refuseInviter, subjectText } from '../../tasks/people/index.js'
 import { addressOf } from '../addresses.js'
 import { failureOf, postJson } from '../http.js'

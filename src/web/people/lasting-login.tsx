@@ -1,6 +1,6 @@
 /** Asks for the address of somebody who was removed, because the nodes can end a login only by its address. */
 import { documentIn } from '../../core/approval/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { lastingLoginText } from '../../tasks/people/index.js'
 import { nodeClient } from '../node-client.js'
 import { Answered } from '../parts/answered.js'

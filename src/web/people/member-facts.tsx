@@ -1,6 +1,6 @@
 /** What a row of the list and the page of a member both show. */
 import { isTrialKey, type Person, type PersonKey } from '../../core/approval/index.js'
-import { keyKindText } from '../../domain/wording/documents/index.js'
+import { keyKindText } from '../../domain/governance/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Badge } from '../parts/badge.js'
 import { capitalised } from '../parts/phrases.js'

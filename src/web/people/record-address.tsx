@@ -1,6 +1,6 @@
 /** Ends the login of somebody who was removed, by recording their address. */
 import { isAccount } from '../../core/approval/index.js'
-import { accountOfEmail, ownersOfEmail } from '../../domain/wording/review/index.js'
+import { accountOfEmail, ownersOfEmail } from '../../domain/logins/index.js'
 import { planAddress } from '../../tasks/people/index.js'
 import { Notice } from '../parts/layout.js'
 import { UserText } from '../parts/user-text.js'

@@ -2,7 +2,7 @@
 import { isPrivacy } from '../../core/approval/index.js'
 import { counted } from '../../base/wording.js'
 import { readRestrictions } from '../../client/changes/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import {
   activeKeysOf,
   agentsOf,

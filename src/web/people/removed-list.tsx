@@ -1,5 +1,5 @@
 /** Those who were removed, each with what is left to do. */
-import { hasEmail } from '../../domain/wording/review/index.js'
+import { hasEmail } from '../../domain/logins/index.js'
 import { Answered } from '../parts/answered.js'
 import { Notice } from '../parts/layout.js'
 import { sponsoredBy, type Directory, type Member } from './directory.js'

@@ -1,8 +1,8 @@
 /** The secrets to rotate when somebody leaves. */
 import { mapInGroups } from '../../base/map-in-groups.js'
 import type { ClusterReads } from '../../client/changes/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
-import type { ChangeRow } from '../../server/api/admin/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import type { ChangeRow } from '../../server/api/status-port/index.js'
 import {
   keyFolderTexts,
   searchSecrets,

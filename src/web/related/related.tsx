@@ -1,6 +1,6 @@
 /** Shows what has become of a change or a value, and what waits for it. */
 import type { RelatedChange, RelatedTo } from '../../domain/queries/index.js'
-import { relatedLines, type RelatedLine } from '../../domain/wording/review/index.js'
+import { relatedLines, type RelatedLine } from '../../domain/review/index.js'
 import { Notice } from '../parts/layout.js'
 import { Words } from '../parts/phrases.js'
 import { useRelated } from './use-related.js'

@@ -1,6 +1,6 @@
 import { isOpen } from '../../core/approval/index.js'
 import type { RelatedChange, RelatedTo, Relation } from '../../domain/queries/index.js'
-import type { RelatedAnswer } from '../../server/api/admin/index.js'
+import type { RelatedAnswer } from '../../server/api/status-port/index.js'
 import { useAnswer } from '../http.js'
 import { routeWith } from '../routes.js'
 import { useValuesVersion } from '../settled.js'

@@ -1,12 +1,7 @@
 /** What is approved, runs, waits and may be switched in one environment. The table shows it in brief. */
 import type { ComponentChildren } from 'preact'
-import {
-  cellFacts,
-  renderPhrase,
-  type CellFact,
-  type Mark,
-  type Phrase,
-} from '../../domain/wording/review/index.js'
+import { cellFacts, type CellFact } from '../../domain/services/index.js'
+import { renderPhrase, type Mark, type Phrase } from '../../domain/wording/index.js'
 import type { ServiceCell, ServiceRow } from '../../domain/queries/index.js'
 import { capitalised, Words } from '../parts/phrases.js'
 import { shortTimeText } from '../parts/units.js'

@@ -5,7 +5,7 @@ import {
   unitStateText,
   unitStateTones,
   type ServiceTone,
-} from '../../domain/wording/review/index.js'
+} from '../../domain/services/index.js'
 import type { ServiceCell, ServiceHealth, UnitState } from '../../domain/queries/index.js'
 import { Badge, type Tone } from '../parts/badge.js'
 

@@ -2,8 +2,9 @@
 import { isLayoutPath, type Readership } from '../../core/approval/index.js'
 import { readReadership, readServiceRecords } from '../../client/changes/index.js'
 import type { EntryView, ServiceCell } from '../../domain/queries/index.js'
-import { flagSummary } from '../../domain/wording/documents/index.js'
-import { contentLine, environmentText, isSameWritten } from '../../domain/wording/review/index.js'
+import { flagSummary } from '../../domain/flags/words/index.js'
+import { contentLine, isSameWritten } from '../../domain/differences/index.js'
+import { environmentText } from '../../domain/services/index.js'
 import { nodeClient } from '../node-client.js'
 import { takesFiles } from '../values/paste/paste-link.js'
 

@@ -2,7 +2,7 @@
 import { useRef, useState } from 'preact/hooks'
 import { groupedBy } from '../../base/grouped-by.js'
 import type { ServiceDetail } from '../../domain/queries/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { keyLink } from '../keys/key-link.js'
 import { useSigner } from '../keys/signer.js'
 import { Empty, FailureNote, Loading } from '../parts/answered.js'

@@ -1,7 +1,8 @@
 /** One service: its environments and units, its values, its file and its history. */
 import { useRef } from 'preact/hooks'
 import { counted } from '../../base/wording.js'
-import { environmentText, escapeLine } from '../../domain/wording/review/index.js'
+import { environmentText } from '../../domain/services/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import type { ServiceCell, ServiceDetail } from '../../domain/queries/index.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { keyLink } from '../keys/key-link.js'

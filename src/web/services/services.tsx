@@ -1,6 +1,6 @@
 /** All services: a row for each, and a column for each environment. The filters are kept in the URL. */
 import { counted } from '../../base/wording.js'
-import { environmentText, needsAttention } from '../../domain/wording/review/index.js'
+import { environmentText, needsAttention } from '../../domain/services/index.js'
 import type { ServiceCell, ServiceList, ServiceRow } from '../../domain/queries/index.js'
 import { walk } from '../changes/change-table.js'
 import { SearchField } from '../find/search-field.js'

@@ -1,7 +1,8 @@
 /** One value in one environment. A click turns it into its fields. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { truncate } from '../../base/wording.js'
-import { compareContents, escapeLine } from '../../domain/wording/review/index.js'
+import { compareContents } from '../../domain/differences/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { FailureNote } from '../parts/answered.js'
 import { Lines } from '../parts/diff-lines.js'
 import { Notice } from '../parts/layout.js'

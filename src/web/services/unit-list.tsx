@@ -1,9 +1,5 @@
 /** The units of one service, those in trouble first. */
-import {
-  environmentText,
-  unitArtifactText,
-  unitValuesPhrase,
-} from '../../domain/wording/review/index.js'
+import { environmentText, unitArtifactText, unitValuesPhrase } from '../../domain/services/index.js'
 import type { ServiceDetail, ServiceUnit } from '../../domain/queries/index.js'
 import { SearchField } from '../find/search-field.js'
 import { Empty } from '../parts/answered.js'

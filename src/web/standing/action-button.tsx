@@ -1,6 +1,6 @@
 /** Opens the confirmation of an action on a change from a list, without leaving that list. */
 import { useState } from 'preact/hooks'
-import type { ChangeAction } from '../../domain/wording/review/index.js'
+import type { ChangeAction } from '../../domain/changes/index.js'
 import { Confirm } from '../changes/confirm.js'
 import { verifiedDiffs } from '../changes/old-values.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'

@@ -7,8 +7,9 @@ import {
   type AllowedValues,
 } from '../../core/approval/index.js'
 import { readCurrent } from '../../client/api/in-browser.js'
-import { escapeLine, standingWarning, arrivalTexts } from '../../domain/wording/review/index.js'
-import { standingText, stepsTexts } from '../../domain/wording/documents/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { arrivalTexts, standingWarning } from '../../domain/changes/index.js'
+import { standingText, stepsTexts } from '../../domain/governance/index.js'
 import type { EntryView, StandingView } from '../../domain/queries/index.js'
 import { isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Submitted } from '../keys/signer.js'

@@ -1,5 +1,5 @@
 /** Lists standing approvals with one sentence each. A name leads to the buttons. */
-import { standingText } from '../../domain/wording/documents/index.js'
+import { standingText } from '../../domain/governance/index.js'
 import type { StandingView } from '../../domain/queries/index.js'
 import { Panel } from '../parts/layout.js'
 import { shortTimeText } from '../parts/units.js'

@@ -1,4 +1,4 @@
-import { standingStateText } from '../../domain/wording/review/index.js'
+import { standingStateText } from '../../domain/changes/index.js'
 import type { StandingView } from '../../domain/queries/index.js'
 import { Badge } from '../parts/badge.js'
 

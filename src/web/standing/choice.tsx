@@ -1,18 +1,10 @@
 /** One choice of a standing approval: the current values, and the controls that set others. */
 import { useState } from 'preact/hooks'
 import { allowsValue, type AllowedValues, type FlagSteps } from '../../core/approval/index.js'
-import {
-  contentLine,
-  isSameWritten,
-  valueIn as valueOf,
-} from '../../domain/wording/review/index.js'
+import { contentLine, isSameWritten, valueIn as valueOf } from '../../domain/differences/index.js'
 import { hasVariants, isUnderFlags, readRuled } from '../../domain/flags/index.js'
-import {
-  allowedText,
-  flagStateTexts,
-  listedFlagOf,
-  stepText,
-} from '../../domain/wording/documents/index.js'
+import { allowedText } from '../../domain/governance/index.js'
+import { flagStateTexts, listedFlagOf, stepText } from '../../domain/flags/words/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { submitTo } from '../parts/layout.js'

@@ -8,7 +8,7 @@ import {
   type ProposalRequest,
 } from '../../client/api/in-browser.js'
 import { isStepOf, stepOf } from '../../domain/flags/index.js'
-import { listedFlagOf, outdatedStepsReason } from '../../domain/wording/documents/index.js'
+import { listedFlagOf, outdatedStepsReason } from '../../domain/flags/words/index.js'
 import type { EntryView, StandingView } from '../../domain/queries/index.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'
 import { nodeClient } from '../node-client.js'

@@ -2,7 +2,7 @@
 import { withShare, type FlagSteps } from '../../core/approval/index.js'
 import { readFlagAt } from '../../client/api/in-browser.js'
 import type { EntryView } from '../../domain/queries/index.js'
-import { isSameWritten } from '../../domain/wording/review/index.js'
+import { isSameWritten } from '../../domain/differences/index.js'
 import { nodeClient } from '../node-client.js'
 import { Answered } from '../parts/answered.js'
 import { useRefreshed } from '../settled.js'

@@ -20,7 +20,7 @@ import {
   percentIn,
   type StoredFlag,
 } from '../../domain/flags/index.js'
-import { valueIn } from '../../domain/wording/review/index.js'
+import { valueIn } from '../../domain/differences/index.js'
 import { nodeClient } from '../node-client.js'
 import type { Query } from '../routes.js'
 

@@ -1,6 +1,7 @@
 /** The fields of a switch: what it allows, to whom, and for how long. */
 import { killVariantOf, toggleOf } from '../../domain/flags/index.js'
-import { contentLine, escapeLine } from '../../domain/wording/review/index.js'
+import { contentLine } from '../../domain/differences/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { Field } from '../parts/layout.js'
 import { kindsOf, nameFor, type Kind, type Subject, type SwitchDraft } from './switch-draft.js'
 

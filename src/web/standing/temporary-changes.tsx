@@ -1,7 +1,8 @@
 /** The temporary changes that are running, with the buttons that end or extend them. */
 import { durationMs, durationText } from '../../core/approval/index.js'
 import { readCurrent, requestOfExtension } from '../../client/api/in-browser.js'
-import { escapeLine, keptText } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { keptText } from '../../domain/changes/index.js'
 import type { StandingList, StandingView } from '../../domain/queries/index.js'
 import { readOpened } from '../changes/open-answer.js'
 import { useObstacles } from '../keys/can-sign.js'

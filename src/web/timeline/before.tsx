@@ -1,6 +1,6 @@
 /** What changed before a chosen moment, however long before, each with its rollback. */
 import { useEffect, useRef } from 'preact/hooks'
-import type { TimelineAnswer } from '../../server/api/admin/index.js'
+import type { TimelineAnswer } from '../../server/api/status-port/index.js'
 import { useAnswer } from '../http.js'
 import { Answered, Empty } from '../parts/answered.js'
 import { duration, Time } from '../parts/time.js'

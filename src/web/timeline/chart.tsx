@@ -4,7 +4,7 @@
  */
 import type { ComponentChildren, RefObject } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import type { TimelineAnswer } from '../../server/api/admin/index.js'
+import type { TimelineAnswer } from '../../server/api/status-port/index.js'
 import type { Period } from '../../domain/queries/index.js'
 import { dayText, secondsText } from '../parts/moments.js'
 import { stackedInsetsPx } from '../parts/plot.js'

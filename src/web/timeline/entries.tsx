@@ -1,8 +1,8 @@
 /** Everything that happened in a period, in one form for the marks of the chart and for the lists. */
 import type { ComponentChildren } from 'preact'
 import { isSystemPath } from '../../core/approval/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
-import type { TimelineAnswer } from '../../server/api/admin/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import type { TimelineAnswer } from '../../server/api/status-port/index.js'
 import type { TimelineEvent } from '../../domain/queries/index.js'
 import { withArrows } from '../parts/arrows.js'
 import { Time } from '../parts/time.js'

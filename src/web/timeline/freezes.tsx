@@ -1,7 +1,7 @@
 /** The freezes that hold now or begin soon, for the overview and for the values that they cover. */
 import { globMatches, globsOverlap, parsedGlobs, parseGlob } from '../../core/approval/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
-import type { FreezeRow, FreezesAnswer } from '../../server/api/admin/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import type { FreezeRow, FreezesAnswer } from '../../server/api/status-port/index.js'
 import { useAnswer } from '../http.js'
 import { Notice } from '../parts/layout.js'
 import { Time, useBeat } from '../parts/time.js'

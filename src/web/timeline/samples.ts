@@ -1,6 +1,6 @@
 /** What a series of samples says: where it is beyond its threshold, and where there is none. */
 import { upperMedianOf } from '../../base/numbers.js'
-import type { TimelineSeries } from '../../server/api/admin/index.js'
+import type { TimelineSeries } from '../../server/api/status-port/index.js'
 import type { Period } from '../../domain/queries/index.js'
 
 interface Spike extends Period {

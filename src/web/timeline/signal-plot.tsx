@@ -1,8 +1,8 @@
 /** One source of a signal in the timeline. The caption says in words what the plot shows, and what it cannot show. */
 import { useMemo } from 'preact/hooks'
 import { maxOf, minOf } from '../../base/lists.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
-import type { TimelineAnswer, TimelineSeries } from '../../server/api/admin/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import type { TimelineAnswer, TimelineSeries } from '../../server/api/status-port/index.js'
 import type { Period } from '../../domain/queries/index.js'
 import { Plot, type Plotted } from '../parts/plot.js'
 import { figure } from '../parts/signal-series.js'

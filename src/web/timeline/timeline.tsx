@@ -1,7 +1,7 @@
 /** The overview's timeline: signals and everything that happened, over a range that is kept in the address. */
 import type { ComponentChildren } from 'preact'
 import { useMemo, useRef, useState } from 'preact/hooks'
-import type { TimelineAnswer } from '../../server/api/admin/index.js'
+import type { TimelineAnswer } from '../../server/api/status-port/index.js'
 import { useAnswer, type Answer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered } from '../parts/answered.js'

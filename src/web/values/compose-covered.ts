@@ -9,9 +9,10 @@ import {
   type ProposalRequest,
 } from '../../client/api/in-browser.js'
 import type { ChangeRequest, ClusterReads } from '../../client/changes/index.js'
-import { isSameWritten, unusableText } from '../../domain/wording/review/index.js'
+import { isSameWritten } from '../../domain/differences/index.js'
+import { unusableText } from '../../domain/changes/index.js'
 import { readReport } from '../../domain/risk/index.js'
-import type { PreviewAnswer } from '../../server/api/admin/index.js'
+import type { PreviewAnswer } from '../../server/api/status-port/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { preview } from '../keys/preview.js'
 import type { Signer } from '../keys/signer.js'

@@ -1,4 +1,4 @@
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { flagValueOf, isSoundFlag, type FlagDraft } from '../flags/flag-draft.js'
 import { FlagFields } from '../flags/flag-fields.js'
 import { Field, Notice } from '../parts/layout.js'

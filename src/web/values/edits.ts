@@ -10,7 +10,7 @@ import {
   type RecipientChoice,
 } from '../../client/api/in-browser.js'
 import { flagInValue, hasVariants, isUnderFlags } from '../../domain/flags/index.js'
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import type { Json } from '../../core/signing/index.js'
 import type { EntryContent } from '../../core/state-machine/index.js'
 import { flagDraftOf, isSoundFlag, type FlagDraft } from '../flags/flag-draft.js'

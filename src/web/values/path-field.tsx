@@ -1,7 +1,7 @@
 /** The field for a path. It offers what its folder has, and begins with the value and type of a path that exists. */
 import { useEffect, useRef } from 'preact/hooks'
 import { isPath } from '../../core/approval/index.js'
-import type { ValuesAnswer } from '../../server/api/admin/index.js'
+import type { ValuesAnswer } from '../../server/api/status-port/index.js'
 import { useAnswer } from '../http.js'
 import { Field } from '../parts/layout.js'
 import { routeWith } from '../routes.js'

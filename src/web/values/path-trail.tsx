@@ -1,4 +1,4 @@
-import { escapeLine } from '../../domain/wording/review/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
 import { linkTo } from '../routes.js'
 
 export function PathTrail({ of: place }: { readonly of: string }) {

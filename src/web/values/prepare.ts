@@ -16,8 +16,9 @@ import {
   type ClusterReads,
 } from '../../client/changes/index.js'
 import { withoutFalseAlarms } from '../../domain/risk/index.js'
-import { escapeLine, timelyResult } from '../../domain/wording/review/index.js'
-import type { PreviewAnswer } from '../../server/api/admin/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { timelyResult } from '../../domain/changes/index.js'
+import type { PreviewAnswer } from '../../server/api/status-port/index.js'
 import { delivered, verifyDiff } from '../changes/old-values.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { checkTexts } from '../changes/secret-texts.js'

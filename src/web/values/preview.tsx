@@ -1,17 +1,10 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Refusal } from '../../base/errors.js'
-import {
-  conditionTerms,
-  escapeLine,
-  groupApprovals,
-  needText,
-  originTerms,
-  staysForSecretText,
-  timingText,
-  plainWords,
-  planDiff,
-} from '../../domain/wording/review/index.js'
+import { conditionTerms, originTerms, planDiff } from '../../domain/review/index.js'
+import { escapeLine, plainWords } from '../../domain/wording/index.js'
+import { groupApprovals, needText, timingText } from '../../domain/changes/index.js'
+import { staysForSecretText } from '../../domain/rollbacks/index.js'
 import { hasOnlySecrets, readReport, type RiskReport } from '../../domain/risk/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import { Conditions, inLocalTime, RollbackTerms, termRows } from '../changes/conditions.js'

@@ -8,7 +8,7 @@ import {
   type ProposalRequest,
 } from '../../client/api/in-browser.js'
 import { findChangeId } from '../../client/changes/index.js'
-import type { RequestedChange } from '../../domain/wording/review/index.js'
+import type { RequestedChange } from '../../domain/review/index.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered } from '../parts/answered.js'

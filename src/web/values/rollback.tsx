@@ -1,13 +1,10 @@
 /** Rolls a change back: at once if a rollback was approved with it and is still open, else by a new change. */
 import { useState } from 'preact/hooks'
 import { readCurrent, requestOfInverse, type ProposedOp } from '../../client/api/in-browser.js'
-import {
-  consequenceOf,
-  escapeLine,
-  plainWords,
-  rollbackNeedsText,
-} from '../../domain/wording/review/index.js'
-import type { ChangeAnswer } from '../../server/api/admin/index.js'
+import { consequenceOf } from '../../domain/review/index.js'
+import { escapeLine, plainWords } from '../../domain/wording/index.js'
+import { rollbackNeedsText } from '../../domain/rollbacks/index.js'
+import type { ChangeAnswer } from '../../server/api/status-port/index.js'
 import type { DiffView, RollbackView } from '../../domain/queries/index.js'
 import type { EntryContent } from '../../core/state-machine/index.js'
 import { Differences } from '../changes/differences.js'

@@ -10,7 +10,7 @@ import {
   Effect,
 } from '../../core/approval/index.js'
 import { readPolicies, type ProposalRequest } from '../../client/api/in-browser.js'
-import { escapeLine, plainWords } from '../../domain/wording/review/index.js'
+import { escapeLine, plainWords } from '../../domain/wording/index.js'
 import { Field } from '../parts/layout.js'
 import { nodeClient } from '../node-client.js'
 import { useSettled } from '../settled.js'

@@ -1,12 +1,9 @@
 /** The view of one path: its current value, open proposals, and every write with its approvers. */
 import { isLayoutPath, isSystemPath, restoreId } from '../../core/approval/index.js'
-import {
-  escapeLine,
-  flagSentencesOf,
-  sealedReaders,
-  valueLines,
-} from '../../domain/wording/review/index.js'
-import type { HistoryAnswer } from '../../server/api/admin/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import { flagSentencesOf } from '../../domain/review/index.js'
+import { sealedReaders, valueLines } from '../../domain/differences/index.js'
+import type { HistoryAnswer } from '../../server/api/status-port/index.js'
 import { isRedactedContent, redactedText } from '../../base/redacted.js'
 import type { HistoryView } from '../../domain/queries/index.js'
 import { Pages } from '../find/pages.js'

@@ -1,7 +1,7 @@
 /** Browses the configuration by folder, or searches it. All choices are kept in the URL. */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { escapeLine } from '../../domain/wording/review/index.js'
-import type { FolderRow, ValueRow, ValuesAnswer } from '../../server/api/admin/index.js'
+import { escapeLine } from '../../domain/wording/index.js'
+import type { FolderRow, ValueRow, ValuesAnswer } from '../../server/api/status-port/index.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { SearchField } from '../find/search-field.js'
 import { fetchJson, useAnswer, type Answer } from '../http.js'

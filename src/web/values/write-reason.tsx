@@ -1,5 +1,5 @@
 import { Reasons } from '../../client/api/in-browser.js'
-import { reasonLine } from '../../domain/wording/review/index.js'
+import { reasonLine } from '../../domain/changes/index.js'
 import type { HistoryView } from '../../domain/queries/index.js'
 import { useSigner } from '../keys/signer.js'
 import { UserText } from '../parts/user-text.js'

@@ -16,7 +16,7 @@ import {
   type ProposeInput,
   type SignedMessage,
 } from '../../../src/client/api/index.js'
-import type { StatusView } from '../../../src/server/api/admin/status-view.js'
+import type { StatusView } from '../../../src/server/api/status-port/status-view.js'
 import type { Json } from '../../../src/core/signing/index.js'
 import type { BenchPeople, BenchPerson } from '../bench-cluster.js'
 import type { LargeCluster } from './large-cluster.js'

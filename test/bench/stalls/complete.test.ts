@@ -5,7 +5,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { FastifyInstance } from 'fastify'
 import t from 'tap'
-import { createStatusServer, type StatusOptions } from '../../../src/server/api/admin/server.js'
+import {
+  createStatusServer,
+  type StatusOptions,
+} from '../../../src/server/api/status-port/server.js'
 import { order } from '../../../src/server/start/stop-order.js'
 import { readRepositoryFile, repositoryRoot } from '../../support/repository.js'
 import { FakeNode } from '../../support/fake-admin-node.js'

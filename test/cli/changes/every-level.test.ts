@@ -5,7 +5,7 @@ import t, { type Test } from 'tap'
 import { lowerLevel } from '../../support/older-cluster.js'
 import type { StatusView } from '../../../src/client/api/index.js'
 import { featureLevelMax, featureLevelPath } from '../../../src/core/approval/index.js'
-import { raiseCommand } from '../../../src/domain/wording/documents/index.js'
+import { raiseCommand } from '../../../src/domain/wording/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run } from '../terminal.js'
 

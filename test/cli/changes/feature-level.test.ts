@@ -1,6 +1,6 @@
 import t from 'tap'
 import { featureLevelMax } from '../../../src/core/approval/index.js'
-import { describeRollback, undoAdvice } from '../../../src/domain/wording/review/index.js'
+import { describeRollback, undoAdvice } from '../../../src/domain/rollbacks/index.js'
 import { refuseRollback } from '../../../src/cli/changes/outcome.js'
 import { StateMachineHarness } from '../../support/state-machine/harness.js'
 

@@ -16,21 +16,18 @@ import { codeLines } from '../../../src/cli/present/review.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { timeText } from '../../../src/base/time-text.js'
 import { openRevision, readClusterDirectory } from '../../../src/client/api/index.js'
-import { compareRevisions, stageText } from '../../../src/domain/wording/review/index.js'
+import { compareRevisions } from '../../../src/domain/review/index.js'
+import { stageText } from '../../../src/domain/rollouts/words/index.js'
 import { envelopeFromJson, type Json } from '../../../src/core/signing/index.js'
 import type { ChangeView } from '../../../src/domain/queries/views.js'
 import { fieldEdits, unseen } from '../../support/field-edits.js'
-import {
-  decisionHarness,
-  notShown,
-  withRollbacks,
-} from '../../domain/wording/review/decision-harness.js'
+import { decisionHarness, notShown, withRollbacks } from '../../domain/review/decision-harness.js'
 import {
   proposalEdits,
   viewOf,
   withoutFingerprint,
   harness,
-} from '../../domain/wording/review/proposal-edits.js'
+} from '../../domain/review/proposal-edits.js'
 import { casesOf } from '../../support/property-seed.js'
 import { day, exampleAgent, json, person } from '../../support/state-machine/harness.js'
 import { harnessTerminal } from '../harness-terminal.js'

@@ -6,11 +6,8 @@ import t from 'tap'
 import { changeReport } from '../../../src/cli/settings/pull-request-report.js'
 import { quotableTrials } from '../../../src/tasks/pull-requests/quotable-trials.js'
 import { awaitTrials } from '../../../src/client/changes/index.js'
-import {
-  compareWithCurrent,
-  openChange,
-  shownTrials,
-} from '../../../src/domain/wording/review/index.js'
+import { compareWithCurrent, openChange } from '../../../src/domain/review/index.js'
+import { shownTrials } from '../../../src/domain/trials/index.js'
 import { checkedCluster } from '../checked-cluster.js'
 import { tryingServices } from '../trying-services.js'
 

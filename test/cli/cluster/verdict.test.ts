@@ -2,10 +2,10 @@
 import t from 'tap'
 import { verdictLines } from '../../../src/cli/present/node-health.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
-import { evaluateCluster } from '../../../src/domain/wording/review/index.js'
-import { statusView } from '../../../src/server/api/admin/status-view.js'
+import { evaluateCluster } from '../../../src/domain/cluster-health/index.js'
+import { statusView } from '../../../src/server/api/status-port/status-view.js'
 import { reportStatus } from '../../../src/server/api/reading/index.js'
-import { Sightings } from '../../../src/server/api/reports/index.js'
+import { Sightings } from '../../../src/server/api/replicas/index.js'
 import { clusterMethods } from '../../../src/wire/index.js'
 import type {
   BackupRecord,

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { printedPolicy } from '../../../src/cli/policies/printed-policy.js'
-import { escapeSentence } from '../../../src/domain/wording/review/index.js'
+import { escapeSentence } from '../../../src/domain/wording/index.js'
 import { parseYaml } from '../../../src/domain/formats/documents/read-document.js'
 import { exampleTeam } from '../example-team.js'
 import { casesOf } from '../../support/property-seed.js'

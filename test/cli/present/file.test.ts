@@ -10,11 +10,8 @@ import { plainJson } from '../../../src/cli/present/plain-json.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { withDelivery } from '../../../src/client/api/delivery.js'
 import { maskSecrets } from '../../../src/tasks/file-sync/index.js'
-import {
-  foldFile,
-  splitIntoFiles,
-  type ShownDiff,
-} from '../../../src/domain/wording/review/index.js'
+import { foldFile, splitIntoFiles } from '../../../src/domain/review/index.js'
+import type { ShownDiff } from '../../../src/domain/differences/index.js'
 import { treeOf, writeSettings } from '../../../src/domain/formats/index.js'
 import type { EntryView } from '../../../src/domain/queries/index.js'
 import type { Json } from '../../../src/core/signing/index.js'

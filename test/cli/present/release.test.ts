@@ -3,11 +3,9 @@ import fc from 'fast-check'
 import t from 'tap'
 import { changeLines, diffLines } from '../../../src/cli/present/diff.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
-import {
-  reviewLimits,
-  sourceFacts,
-  type ShownDiff,
-} from '../../../src/domain/wording/review/index.js'
+import { reviewLimits } from '../../../src/domain/review/index.js'
+import { sourceFacts } from '../../../src/domain/deployments/words/index.js'
+import type { ShownDiff } from '../../../src/domain/differences/index.js'
 import { releaseView } from '../../../src/daemons/mcp/release-view.js'
 import { canonicalText, type Json, type JsonObject } from '../../../src/core/signing/index.js'
 import '../../support/property-seed.js'

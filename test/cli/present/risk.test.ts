@@ -2,7 +2,7 @@
 import t from 'tap'
 import { previewLines, riskJson, riskLines } from '../../../src/cli/present/risk.js'
 import { decisionLines } from '../../../src/cli/present/change-sheet.js'
-import { needText } from '../../../src/domain/wording/review/index.js'
+import { needText } from '../../../src/domain/changes/index.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { encodeDetached, type Json } from '../../../src/core/signing/index.js'
 import { minute, person, StateMachineHarness } from '../../support/state-machine/harness.js'

@@ -10,7 +10,7 @@ import {
 } from '../../../src/cli/present/rollout.js'
 import { stageLines } from '../../../src/cli/cluster/stages.js'
 import type { Adoption } from '../../../src/domain/rollouts/index.js'
-import { stageText } from '../../../src/domain/wording/review/index.js'
+import { stageText } from '../../../src/domain/rollouts/words/index.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { refusal, type Refusal } from '../../../src/base/errors.js'
 import type { ChangeView, RolloutView } from '../../../src/domain/queries/views.js'

@@ -3,13 +3,9 @@ import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { readAhead, withDelivery, type DeliverySource } from '../../../src/client/api/delivery.js'
 import { verifyOldValues } from '../../../src/client/api/old-values.js'
-import {
-  sentencesOf,
-  splitIntoFiles,
-  withoutProof,
-  type ShownDiff,
-} from '../../../src/domain/wording/review/index.js'
-import { comparedValuesMax } from '../../../src/domain/wording/documents/index.js'
+import { sentencesOf, splitIntoFiles } from '../../../src/domain/review/index.js'
+import { withoutProof, type ShownDiff } from '../../../src/domain/differences/index.js'
+import { comparedValuesMax } from '../../../src/domain/layouts/index.js'
 import type { EntryView } from '../../../src/domain/queries/index.js'
 import type { Json } from '../../../src/core/signing/index.js'
 

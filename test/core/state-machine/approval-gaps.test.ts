@@ -2,7 +2,7 @@
 import t from 'tap'
 import { SoftAuthenticator } from '../../../cluster/soft-authenticator.js'
 import { atOnce } from '../../../src/base/steps.js'
-import type { ApprovalGap } from '../../../src/domain/wording/documents/approval-gaps.js'
+import type { ApprovalGap } from '../../../src/domain/governance/policies/approval-gaps.js'
 import { findApprovalGaps } from '../../../src/domain/risk/index.js'
 import type { Json } from '../../../src/core/signing/index.js'
 import { register, vaultPolicy } from '../../support/state-machine/authenticators.js'

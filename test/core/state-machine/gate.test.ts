@@ -5,7 +5,7 @@ import type { Op } from '../../../src/core/approval/index.js'
 import { limits } from '../../../src/core/approval/limits.js'
 import { checkReceipt } from '../../../src/core/audit/receipt/index.js'
 import { generateIdentity, sealValue } from '../../../src/client/api/index.js'
-import { isDependedOn } from '../../../src/domain/wording/review/index.js'
+import { isDependedOn } from '../../../src/domain/rollbacks/index.js'
 import { authorityHarness, Scene } from '../../support/state-machine/authority-stories.js'
 import {
   asserting,

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { decodePolicy, isTicket, limits, type Rule } from '../../../src/core/approval/index.js'
 import { channelsOf } from '../../../src/domain/queries/changes/change-view.js'
-import { schemaFaults } from '../../../src/domain/wording/documents/policy-schema.js'
+import { schemaFaults } from '../../../src/domain/governance/policies/policy-schema.js'
 import { openRevision, requestOf } from '../../../src/client/api/index.js'
 import { AuditHarness, quorum } from '../../support/state-machine/audit-harness.js'
 import { comment, shopRules, ticket, tracker } from '../../support/state-machine/comments.js'

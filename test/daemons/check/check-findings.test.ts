@@ -5,7 +5,7 @@ import t from 'tap'
 import { changeReport } from '../../../src/cli/settings/pull-request-report.js'
 import { readChange } from '../../../src/client/changes/index.js'
 import { readClusterDirectory } from '../../../src/client/api/cluster-directory.js'
-import { findingsOfChecks, readFindings } from '../../../src/domain/wording/review/index.js'
+import { findingsOfChecks, readFindings } from '../../../src/domain/checks/index.js'
 import { readSarif } from '../../../src/daemons/check/read-sarif.js'
 import { checkedCluster } from '../../cli/checked-cluster.js'
 

@@ -3,7 +3,7 @@
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { startConfigApi } from '../../../src/server/api/grpc/index.js'
-import { Sightings } from '../../../src/server/api/reports/index.js'
+import { Sightings } from '../../../src/server/api/replicas/index.js'
 import { day, json, minute, signerOf } from '../../support/state-machine/harness.js'
 import { until } from '../../support/in-process-cluster.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'

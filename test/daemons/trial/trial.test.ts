@@ -2,7 +2,7 @@
 import t from 'tap'
 import { markSealed } from '../../../src/client/api/secrets/sealed-mark.js'
 import type { OpenedRevision } from '../../../src/client/api/index.js'
-import { writeFinding } from '../../../src/domain/wording/review/index.js'
+import { writeFinding } from '../../../src/domain/checks/index.js'
 import { programOfExec } from '../../../src/daemons/trial/exec-program.js'
 import type { Failure, Observation, Reply, Step } from '../../../src/daemons/trial/observation.js'
 import type { Sandbox } from '../../../src/daemons/sandbox/index.js'

@@ -15,7 +15,7 @@ import {
   sampledUsersMin,
   simulatedRulesMax,
 } from '../../../src/domain/flags/simulation/limits.js'
-import { shownSimulations } from '../../../src/domain/wording/review/index.js'
+import { shownSimulations } from '../../../src/domain/flags/words/index.js'
 import { SeededRandom } from '../../support/random.js'
 
 const path = '/prod/shop/flags/checkout'

@@ -1,10 +1,6 @@
 /** A report says what it had to go by, and is rated low only if it could evaluate every path. */
 import t from 'tap'
-import {
-  basisFacts,
-  unevaluatedTexts,
-  verdictText,
-} from '../../../src/domain/wording/review/index.js'
+import { basisFacts, unevaluatedTexts, verdictText } from '../../../src/domain/risk/words/index.js'
 import { previewedRisk } from '../../../src/daemons/mcp/views.js'
 import {
   assess,

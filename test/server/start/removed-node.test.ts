@@ -3,7 +3,7 @@
 import t, { type Test } from 'tap'
 import { connect } from '../../../src/client/api/index.js'
 import type { ClusterNode } from '../../../src/server/node/cluster-node.js'
-import { startStatus } from '../../../src/server/api/admin/index.js'
+import { startStatus } from '../../../src/server/api/status-port/index.js'
 import { startApi } from '../../../src/server/api/grpc/index.js'
 import { encodeCanonical, type Json } from '../../../src/core/signing/index.js'
 import { InProcessCluster, until } from '../../support/in-process-cluster.js'

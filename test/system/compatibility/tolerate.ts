@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { errorTable } from '../../../src/base/error-table.js'
 import { commandGroups, type CommandRows } from '../../../src/cli/command-table.js'
-import { changeStates } from '../../../src/domain/wording/review/index.js'
+import { changeStates } from '../../../src/domain/changes/index.js'
 import { isFieldName, jsonOf, writtenTo, type Command } from './commands.js'
 
 export interface Comparison {

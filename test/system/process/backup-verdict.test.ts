@@ -5,7 +5,7 @@ import path from 'node:path'
 import t from 'tap'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
-import type { ClusterVerdict } from '../../../src/domain/wording/review/index.js'
+import type { ClusterVerdict } from '../../../src/domain/cluster-health/index.js'
 import { lockBackup } from '../../../src/tasks/backups/index.js'
 
 const stage = await ProcessCluster.open()

@@ -8,7 +8,7 @@ import t from 'tap'
 import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { startServer } from '../../../cluster/testing/harness/server-process.js'
-import { evaluateCluster } from '../../../src/domain/wording/review/index.js'
+import { evaluateCluster } from '../../../src/domain/cluster-health/index.js'
 
 const disk = await mkdtemp(path.join(os.tmpdir(), 'countersign-disk-'))
 const mounted = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=100m,nr_inodes=2000', 'tmpfs', disk])

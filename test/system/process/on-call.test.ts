@@ -3,7 +3,7 @@
 import t from 'tap'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { approve, run } from '../../../cluster/testing/outages/shop-cluster.js'
-import type { TroubleStep } from '../../../src/domain/wording/review/index.js'
+import type { TroubleStep } from '../../../src/domain/trouble/index.js'
 import { wordsOf } from '../../support/console-steps.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import { RunningServices } from '../../support/running-services.js'

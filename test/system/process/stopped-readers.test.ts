@@ -7,7 +7,7 @@ import { ProcessCluster } from '../../../cluster/testing/harness/process-cluster
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { startServer } from '../../../cluster/testing/harness/server-process.js'
 import { connect } from '../../../src/client/api/index.js'
-import { evaluateCluster } from '../../../src/domain/wording/review/index.js'
+import { evaluateCluster } from '../../../src/domain/cluster-health/index.js'
 import { ExampleLog } from '../../support/example-log.js'
 import { lowerLevel } from '../../support/older-cluster.js'
 

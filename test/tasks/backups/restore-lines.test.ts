@@ -9,7 +9,7 @@ import {
 import { restoreLines, unsigned } from '../../../src/tasks/backups/restore-file.js'
 import { standingAtRestore } from '../../../src/tasks/backups/standing-at-restore.js'
 import { FleetScene } from '../../support/fleet-scene.js'
-import { nodeCode } from '../../../src/domain/wording/review/index.js'
+import { nodeCode } from '../../../src/domain/review/index.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { planned } from '../../support/state-machine/restores.js'
 import { day, minute, nodeOf } from '../../support/state-machine/harness.js'

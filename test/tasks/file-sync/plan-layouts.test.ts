@@ -7,7 +7,7 @@ import { isLayoutPath, pathOfName, Readership } from '../../../src/core/approval
 import { planLayouts, type Setting } from '../../../src/tasks/file-sync/index.js'
 import { mergeOrder } from '../../../src/client/api/proposals/merge-order.js'
 import type { Comparing } from '../../../src/tasks/file-sync/layouts/plan-layouts.js'
-import { knownValueOf, layoutsIn } from '../../../src/domain/wording/documents/index.js'
+import { knownValueOf, layoutsIn } from '../../../src/domain/layouts/index.js'
 import { Plain, treeOf, valueAt, writeSettings } from '../../../src/domain/formats/index.js'
 import type { DiffView, EntryView } from '../../../src/domain/queries/index.js'
 

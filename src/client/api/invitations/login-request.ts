@@ -3,7 +3,7 @@ import { isId } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { membersOf, textOf } from '../../../base/unknown-json.js'
 import { encodeCanonical, pae, sha256Hex, shortCode } from '../../../core/signing/index.js'
-import type { LoginKey } from '../../../domain/wording/review/index.js'
+import type { LoginKey } from '../../../domain/logins/index.js'
 import { provenKey, type LoginRequest } from './request.js'
 
 export interface OpenedLoginRequest extends LoginKey {

@@ -1,5 +1,5 @@
 /** The change that adds the person, the key or the recipient of a request, as the page proposes it. */
-import { accountsOfLogin, type LoginHolder } from '../../../domain/wording/review/index.js'
+import { accountsOfLogin, type LoginHolder } from '../../../domain/logins/index.js'
 import {
   readsOfDefaultPrefixes,
   serviceScopeOf,

@@ -25,8 +25,8 @@ import {
   type AsyncSigner,
   type PublicKey,
 } from '../../../core/signing/index.js'
-import type { LoginHolder } from '../../../domain/wording/review/index.js'
-import { nodeCode, recipientCode } from '../../../domain/wording/review/index.js'
+import type { LoginHolder } from '../../../domain/logins/index.js'
+import { nodeCode, recipientCode } from '../../../domain/review/index.js'
 import type { MemberInvitation } from './invitation.js'
 import { invitationLimits } from './limits.js'
 import { programIn, addsReportingKey, addsScopedService } from './program.js'

@@ -22,11 +22,7 @@ import type { DiffView } from '../../../domain/queries/index.js'
 import { checkArgument } from '../arguments/check-argument.js'
 import * as forms from '../arguments/forms.js'
 import { composePropose, type Composed, type ProposeInput } from '../messages.js'
-import {
-  diffOps,
-  diffRollbackPlan,
-  type CurrentEntries,
-} from '../../../domain/wording/review/index.js'
+import { diffOps, diffRollbackPlan, type CurrentEntries } from '../../../domain/changes/index.js'
 import { requireLevel, readCurrent, readLevel } from '../current-entries.js'
 import type { CountersignClient } from '../types.js'
 import { maySkipStages, type FolderSource } from './skipped-stages.js'

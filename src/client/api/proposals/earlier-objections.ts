@@ -10,7 +10,7 @@ import {
   setsPath,
   withReason,
   type Objection,
-} from '../../../domain/wording/review/index.js'
+} from '../../../domain/changes/index.js'
 import type { ChangesQuery, CountersignClient, ReadOptions } from '../types.js'
 import { Reasons } from './reasons.js'
 

@@ -6,11 +6,8 @@ import { shortId } from '../../../base/short-id.js'
 import type { ChangeView, DiffView } from '../../../domain/queries/index.js'
 import { detachedDigest } from '../../../core/signing/index.js'
 import { entriesAt } from '../current-entries.js'
-import {
-  diffOps,
-  isSameWritten,
-  type OpenedRevision,
-} from '../../../domain/wording/review/index.js'
+import { diffOps, type OpenedRevision } from '../../../domain/changes/index.js'
+import { isSameWritten } from '../../../domain/differences/index.js'
 import type { CountersignClient } from '../types.js'
 import { requestOf, type ProposalRequest } from './request.js'
 

@@ -1,6 +1,7 @@
 /** Completes the flags that an author has edited, so that their users stay in their variants. */
 import { flagOfRulesPath, isUnderFlags, keepUsers } from '../../../domain/flags/index.js'
-import { valueIn, type CurrentEntries } from '../../../domain/wording/review/index.js'
+import { valueIn } from '../../../domain/differences/index.js'
+import type { CurrentEntries } from '../../../domain/changes/index.js'
 import type { ProposalRequest } from './request.js'
 
 /** A value that is copied from another change stays as it is, because a promotion must repeat it exactly. */

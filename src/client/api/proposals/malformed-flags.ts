@@ -9,8 +9,8 @@ import {
   isUnderFlags,
   readRuled,
 } from '../../../domain/flags/index.js'
-import { malformedFlagText, refusalOfRules } from '../../../domain/wording/documents/index.js'
-import { valueIn } from '../../../domain/wording/review/index.js'
+import { malformedFlagText, refusalOfRules } from '../../../domain/flags/words/index.js'
+import { valueIn } from '../../../domain/differences/index.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { FolderSource } from './skipped-stages.js'
 import { readFolder } from './stored-flag.js'

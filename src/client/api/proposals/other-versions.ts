@@ -19,10 +19,9 @@ import type { ChangeSummary, ChangeView } from '../../../domain/queries/index.js
 import {
   mayGoBackText,
   newerVersionText,
-  openRevision,
   unorderedText,
-  type OpenedRevision,
-} from '../../../domain/wording/review/index.js'
+} from '../../../domain/deployments/words/index.js'
+import { openRevision, type OpenedRevision } from '../../../domain/changes/index.js'
 import type { ChangesQuery, CountersignClient, ReadOptions } from '../types.js'
 
 type Row = Pick<ChangeSummary, 'changeId' | 'paths' | 'kind' | 'openedIndex'>

@@ -15,7 +15,7 @@ import {
   type Inside,
 } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
-import type { CurrentEntries } from '../../../domain/wording/review/index.js'
+import type { CurrentEntries } from '../../../domain/changes/index.js'
 import type { CountersignClient } from '../types.js'
 import { readPolicies } from './policies.js'
 import type { ProposalRequest } from './request.js'

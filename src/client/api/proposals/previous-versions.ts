@@ -18,7 +18,8 @@ import {
   type Deployment,
   type RecordedDeployment,
 } from '../../../domain/deployments/index.js'
-import { escapeLine, sourceFacts, type SourceFact } from '../../../domain/wording/review/index.js'
+import { escapeLine } from '../../../domain/wording/index.js'
+import { sourceFacts, type SourceFact } from '../../../domain/deployments/words/index.js'
 import type { ChangesQuery, CountersignClient, ReadOptions } from '../types.js'
 
 export interface VersionSource extends Pick<CountersignClient, 'history'> {

@@ -1,7 +1,7 @@
 /** Says what a promotion does with one write of its source change. Its author and its approvers ask the same function. */
 import { isExcepted, ruleMatches, type Path, type Rule } from '../../../core/approval/index.js'
 import type { EntryView } from '../../../domain/queries/index.js'
-import { isSameWritten } from '../../../domain/wording/review/index.js'
+import { isSameWritten } from '../../../domain/differences/index.js'
 
 export interface Sides {
   /** What the change wrote. Undefined for a deletion. */

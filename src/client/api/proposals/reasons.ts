@@ -12,8 +12,8 @@ import {
   mismatch,
   openComment,
   openRevision,
-  plainWords,
-} from '../../../domain/wording/review/index.js'
+} from '../../../domain/changes/index.js'
+import { plainWords } from '../../../domain/wording/index.js'
 import type { CountersignClient, ReadOptions } from '../types.js'
 
 /** The texts are not escaped. One that cannot be had is `(restricted)`, `(redacted)` or `(not available)`. */

@@ -17,7 +17,7 @@ import {
   type ProposeBody,
 } from '../../../core/approval/index.js'
 import { groupedBy } from '../../../base/grouped-by.js'
-import { knownValueOf, layoutsIn } from '../../../domain/wording/documents/index.js'
+import { knownValueOf, layoutsIn } from '../../../domain/layouts/index.js'
 import { needsOrder } from '../../../domain/formats/settings/without-parsers.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 import type { EntryView } from '../../../domain/queries/index.js'

@@ -17,9 +17,9 @@ import { counted, firstFew } from '../../../base/wording.js'
 import { falseAlarmsIn, withFalseAlarms, withoutFalseAlarms } from '../../../domain/risk/index.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 import type { ChangeView } from '../../../domain/queries/index.js'
-import { stepText } from '../../../domain/wording/documents/index.js'
+import { stepText } from '../../../domain/flags/words/index.js'
 import type { ProposedOp, ProposeInput } from '../messages.js'
-import type { OpenedRevision } from '../../../domain/wording/review/index.js'
+import type { OpenedRevision } from '../../../domain/changes/index.js'
 
 export interface ProposalRequest {
   readonly ops: readonly ProposedOp[]

@@ -7,7 +7,7 @@ import {
 } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import type { EntryView } from '../../../domain/queries/index.js'
-import type { CurrentEntries } from '../../../domain/wording/review/index.js'
+import type { CurrentEntries } from '../../../domain/changes/index.js'
 import type { CountersignClient } from '../types.js'
 import type { ProposalRequest } from './request.js'
 

@@ -19,11 +19,8 @@ import {
 } from '../../../core/approval/index.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import { isStepOf, stepOf, stepsAmong } from '../../../domain/flags/index.js'
-import {
-  actionsText,
-  choosersText,
-  outdatedStepsText,
-} from '../../../domain/wording/documents/index.js'
+import { actionsText, choosersText } from '../../../domain/governance/index.js'
+import { outdatedStepsText } from '../../../domain/flags/words/index.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import type { ProposedOp } from '../messages.js'
 import { entriesAt } from '../current-entries.js'

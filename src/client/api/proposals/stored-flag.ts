@@ -15,7 +15,7 @@ import {
   type StoredFlag,
 } from '../../../domain/flags/index.js'
 import type { EntryView, HistoryView } from '../../../domain/queries/index.js'
-import { valueIn } from '../../../domain/wording/review/index.js'
+import { valueIn } from '../../../domain/differences/index.js'
 import { entriesAt } from '../current-entries.js'
 import type { CountersignClient } from '../types.js'
 import type { FolderSource } from './skipped-stages.js'

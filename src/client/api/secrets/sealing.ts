@@ -26,7 +26,7 @@ import { canonicalText, fromBase64, toBase64, type Json } from '../../../core/si
 import { badInput, failure } from '../../../base/failures.js'
 import { firstFew } from '../../../base/wording.js'
 import { entriesAt } from '../current-entries.js'
-import { claimOf, type ClaimedDiff, type ShownDiff } from '../../../domain/wording/review/index.js'
+import { claimOf, type ClaimedDiff, type ShownDiff } from '../../../domain/differences/index.js'
 import type { CountersignClient } from '../types.js'
 
 const namesShownMax = 20

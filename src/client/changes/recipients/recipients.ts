@@ -11,7 +11,7 @@ import {
 } from '../../api/in-browser.js'
 import { recipientsOf, type CountersignClient, type SealTarget } from '../../api/index.js'
 import { requireLevel } from '../../api/internal.js'
-import { escapeLine } from '../../../domain/wording/review/index.js'
+import { escapeLine } from '../../../domain/wording/index.js'
 import type { Warn } from '../author-access.js'
 import { readByMajority } from '../majority-read.js'
 import { verifiedDiff, type ClusterAccess } from '../verified-diff.js'

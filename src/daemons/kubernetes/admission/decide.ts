@@ -10,7 +10,7 @@ import {
   type ImageUse,
 } from '../../../domain/kubernetes/index.js'
 import { membersOf } from '../../../base/unknown-json.js'
-import { escapeLine, escapeSentence } from '../../../domain/wording/review/index.js'
+import { escapeLine, escapeSentence } from '../../../domain/wording/index.js'
 import { checkImage, copyAge, nameReader, type Verdict } from './check-image.js'
 import { holdToRelease, type Passed } from './hold-to-release.js'
 import { isNamedIn } from '../../../domain/kubernetes/comparison/index.js'

@@ -3,7 +3,7 @@ import Fastify, { type FastifyInstance } from 'fastify'
 import { Counter, Histogram, Registry } from 'prom-client'
 import type { CountersignError } from '../../../base/errors.js'
 import { addStatusRoutes, addGauges, type CopyStatus, type GaugeRow } from '../../edge/index.js'
-import { collectProcessMetrics } from '../../../server/api/admin/index.js'
+import { collectProcessMetrics } from '../../../server/api/metrics/index.js'
 import {
   addFailures,
   addSecurityHeaders,

@@ -12,7 +12,7 @@ import {
   type ValueSchema,
 } from '../../../core/approval/index.js'
 import { failure } from '../../../base/failures.js'
-import { shorterForms, uncheckedIn, type Unchecked } from '../../wording/documents/index.js'
+import { shorterForms, uncheckedIn, type Unchecked } from '../../governance/index.js'
 import { isObject, listOf } from '../../../base/unknown-json.js'
 import { encodeCanonical, type Json, type JsonObject } from '../../../core/signing/index.js'
 import { readChartDefaults } from './read-chart.js'

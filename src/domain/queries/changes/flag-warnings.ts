@@ -29,7 +29,8 @@ import {
   stepsAmong,
   type KnownValues,
 } from '../../flags/index.js'
-import { malformedFlagText, renewalCommand } from '../../wording/documents/index.js'
+import { malformedFlagText } from '../../flags/words/index.js'
+import { renewalCommand } from '../../wording/index.js'
 
 /** The values that one view of a change reads around its flags. */
 const pathsMax = 500

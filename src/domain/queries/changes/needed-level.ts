@@ -8,7 +8,7 @@ import {
 import type { Envelope } from '../../../core/signing/index.js'
 import type { Refusal } from '../../../base/errors.js'
 import type { Command } from '../../../core/state-machine/commands.js'
-import { levelTooLow } from '../../wording/documents/index.js'
+import { levelTooLow } from '../../wording/index.js'
 
 /** Returns null unless the message was refused for a form that the newest level accepts. */
 export function withNeededLevel(level: number, command: Command, refusal: Refusal): Refusal | null {

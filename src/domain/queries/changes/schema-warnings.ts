@@ -8,7 +8,7 @@ import {
   type ProposeBody,
 } from '../../../core/approval/index.js'
 import { overlapsSome, restrictionsAgainst } from '../../../core/approval/read-rights.js'
-import { warnOfIdleParts } from '../../wording/documents/index.js'
+import { warnOfIdleParts } from '../../governance/index.js'
 import { activeGlobsOf, schemasFolder } from '../../../core/state-machine/files/find-files.js'
 import { valueIn } from '../../../core/state-machine/state/config-tree.js'
 import type { State } from '../../../core/state-machine/state/state.js'

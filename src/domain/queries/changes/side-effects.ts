@@ -2,7 +2,7 @@
 import { isOpen } from '../../../core/approval/change-state.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import { shortId } from '../../../base/short-id.js'
-import { describeWidenings, trueCopyText } from '../../wording/documents/index.js'
+import { describeWidenings, trueCopyText } from '../../governance/index.js'
 import type { ReadContext, ApplyContext } from '../../../core/state-machine/apply-context.js'
 import {
   findDependencies,

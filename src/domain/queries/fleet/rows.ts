@@ -1,7 +1,7 @@
 /** Puts the environments of one service into one row, and names it. */
 import { eachInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
-import type { Environments } from '../../wording/documents/index.js'
+import type { Environments } from '../../environments/index.js'
 import type { Member } from './members.js'
 
 export interface Row {

@@ -1,5 +1,6 @@
 /** The view of an incident: an active change that detectors blamed, or that was rolled back. */
-import { endingText, triggerText } from '../../wording/documents/index.js'
+import { endingText } from '../../incidents/index.js'
+import { triggerText } from '../../wording/index.js'
 import { shortId } from '../../../base/short-id.js'
 import {
   epochStartIndex,

@@ -1,7 +1,7 @@
 /** Reads the layouts over a change and the settings that they may move, for the change and for its rollback plan. */
 import { isLayoutPath, type Path } from '../../../core/approval/index.js'
 import type { Steps } from '../../../base/steps.js'
-import { knownValueOf, readAround, type Question } from '../../wording/documents/index.js'
+import { knownValueOf, readAround, type Question } from '../../layouts/index.js'
 import { weightOf, type Edit, type Subject } from '../../risk/index.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { State } from '../../../core/state-machine/state/state.js'

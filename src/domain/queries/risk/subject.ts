@@ -21,7 +21,7 @@ import {
   describeLostPowers,
   describeNarrowedRollbacks,
   findApprovalGaps,
-} from '../../wording/documents/index.js'
+} from '../../governance/index.js'
 import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
 import {

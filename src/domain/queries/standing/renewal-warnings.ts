@@ -9,7 +9,7 @@ import {
 import { shortId } from '../../../base/short-id.js'
 import { timeText } from '../../../base/time-text.js'
 import { firstFew, truncate } from '../../../base/wording.js'
-import { suspensionText } from '../../wording/documents/index.js'
+import { suspensionText } from '../../wording/index.js'
 import { canonicalText } from '../../../core/signing/index.js'
 import { filterFor } from '../access/state-filters.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'

@@ -1,5 +1,5 @@
 /** Runs the rules about releases (docs/reference/findings.md#releases). Their work is linear in the size of the values. */
-import { harmText } from '../../wording/documents/index.js'
+import { harmText } from '../../wording/index.js'
 import { releaseTargetAt, type Release } from '../../kubernetes/index.js'
 import { shortId } from '../../../base/short-id.js'
 import { lookBack } from '../look-back.js'

@@ -1,7 +1,7 @@
 import type { IncidentSummary } from '../../../domain/queries/index.js'
 import type { ConfigReads, NodePort } from '../../node/ports/index.js'
 import { incidentsPage, readInSlices } from '../reading/index.js'
-import type { Fleet } from '../reports/index.js'
+import type { Fleet } from '../replicas/index.js'
 import type { Asked } from './asked.js'
 
 interface IncidentList {

@@ -3,7 +3,7 @@ import type { Adoption } from '../../../domain/rollouts/index.js'
 import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
 import type { NodeReads } from '../access/index.js'
 import { readFewAtOnce } from '../reading/index.js'
-import { adoptionsOf, getService, listServices, type Fleet } from '../reports/index.js'
+import { adoptionsOf, getService, listServices, type Fleet } from '../replicas/index.js'
 import type { Asked, AtRevision } from './asked.js'
 
 /** A node as one reader may see it, what it has heard of the replicas, and its clock. */

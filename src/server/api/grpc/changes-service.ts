@@ -49,13 +49,8 @@ import {
   readPaced,
   type Caller,
 } from '../reading/index.js'
-import {
-  warnedChange,
-  warnedPreview,
-  withCheck,
-  withServiceWarnings,
-  type Fleet,
-} from '../reports/index.js'
+import { warnedChange, warnedPreview, withServiceWarnings } from '../review-warnings/index.js'
+import { withCheck, type Fleet } from '../replicas/index.js'
 import * as fields from './fields.js'
 import {
   IncomingRequest,

@@ -24,7 +24,7 @@ import {
 } from '../../../wire/index.js'
 import { isNoise, RateLimit, type Callers, type ReaderIdentity } from '../access/index.js'
 import type { Caller } from '../reading/index.js'
-import type { Sightings } from '../reports/index.js'
+import type { Sightings } from '../replicas/index.js'
 import type { ApiLimits } from './limits.js'
 import { toGrpcStatus } from './to-grpc-status.js'
 

@@ -4,7 +4,7 @@ import type { ConfigReads, NodePort } from '../../node/ports/index.js'
 import { incidentsMethods } from '../../../wire/index.js'
 import { answerIncidents } from '../answers/index.js'
 import { readInSlices, timelinePage } from '../reading/index.js'
-import type { Fleet } from '../reports/index.js'
+import type { Fleet } from '../replicas/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
 

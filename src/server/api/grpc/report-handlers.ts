@@ -6,7 +6,7 @@ import { CountersignError } from '../../../base/errors.js'
 import { configMethods } from '../../../wire/index.js'
 import type { NodeReads, ReaderIdentity } from '../access/index.js'
 import { answerAdoptions } from '../answers/index.js'
-import type { Fleet, ReportIntake } from '../reports/index.js'
+import type { Fleet, ReportIntake } from '../replicas/index.js'
 import * as fields from './fields.js'
 import { addressOf, unary, type ServiceContext } from './handlers.js'
 

@@ -36,8 +36,8 @@ import {
   trialsMethods,
   writeNotCounted,
 } from '../../../wire/index.js'
-import type { Maintenance } from '../maintenance/index.js'
-import { noUnits, type NodeReports, type ReportIntake } from '../reports/index.js'
+import type { Maintenance } from '../cluster-health/index.js'
+import { noUnits, type NodeReports, type ReportIntake } from '../replicas/index.js'
 import { auditService } from './audit-service.js'
 import { CallStreams } from './call-streams.js'
 import { changesService } from './changes-service.js'

@@ -4,7 +4,7 @@ import { isIdentityRequired, readerHeader, writeNotCounted } from '../../../wire
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigPort, LocalRead } from '../../node/ports/index.js'
 import { configFor, everybody, type Callers } from '../access/index.js'
-import type { Guests, ReportIntake } from '../reports/index.js'
+import type { Guests, ReportIntake } from '../replicas/index.js'
 import { prefixIn, serveConfig, type ConfigReaders, type ConfigRoutes } from './config-routes.js'
 import { whileProtected } from './plain-http.js'
 import { admit } from './requests.js'

@@ -8,7 +8,7 @@ import { isObject } from '../../../base/unknown-json.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import { envelopeFromJson, type Json } from '../../../core/signing/index.js'
 import type { Callers } from '../access/index.js'
-import type { ReportIntake } from '../reports/index.js'
+import type { ReportIntake } from '../replicas/index.js'
 import { reportOperations } from './config-operations.js'
 import { admit, whyNotLocal } from './requests.js'
 

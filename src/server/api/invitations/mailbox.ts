@@ -23,7 +23,7 @@ import {
   type OpenedRequest,
   type SignedTerms,
 } from '../../../client/api/invitations/index.js'
-import { nodeCode } from '../../../domain/wording/review/index.js'
+import { nodeCode } from '../../../domain/review/index.js'
 import type { ConfigReads, NodePort } from '../../node/ports/index.js'
 import { governedIn, type GovernedNow } from './governed.js'
 import type { Register } from './register.js'

@@ -17,13 +17,13 @@ import type { Identity, LoginStart, LoginWishes, Provider } from '../../../clien
 import type { Signer } from '../../../core/signing/index.js'
 import { namesLogin } from '../../../domain/queries/index.js'
 import {
-  ownersOfLogin,
   confirmedBy,
   hasEmail,
   hasLogin,
-  type LoginKey,
+  ownersOfLogin,
   type Confirmed,
-} from '../../../domain/wording/review/index.js'
+  type LoginKey,
+} from '../../../domain/logins/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 import { governedIn } from '../invitations/index.js'
 import {

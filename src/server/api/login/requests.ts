@@ -11,7 +11,7 @@ import {
   type LoginRequest,
   type OpenedLoginRequest,
 } from '../../../client/api/invitations/index.js'
-import { accountsOfLogin, type LoginHolder } from '../../../domain/wording/review/index.js'
+import { accountsOfLogin, type LoginHolder } from '../../../domain/logins/index.js'
 import type { NodePort } from '../../node/ports/index.js'
 import {
   governedIn,

@@ -1,7 +1,7 @@
 /** The line of difference in a row of a list. It is cached, because lists are read again after every event. */
 import { isRedactedContent } from '../../../base/redacted.js'
 import { isLayoutPath } from '../../../core/approval/index.js'
-import { differenceLine } from '../../../domain/wording/review/index.js'
+import { differenceLine } from '../../../domain/review/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { DifferenceKey } from '../../../domain/queries/index.js'
 

@@ -1,6 +1,6 @@
 /** The status that a node reports over gRPC, and by which it is judged. */
 import { commit } from '../../../base/version.js'
-import { silentAfterMs } from '../../../domain/wording/review/index.js'
+import { silentAfterMs } from '../../../domain/cluster-health/index.js'
 import type { NodeStatus, ResponsePort, SignalsPort } from '../../node/ports/index.js'
 import type {
   OngoingIncident,

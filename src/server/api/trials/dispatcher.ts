@@ -21,7 +21,7 @@ import { Leases } from './leases.js'
 import { gatherProgramsMs, longPollMs } from './limits.js'
 import { OpenTrials, openTrialsOf, type OpenTrial, type TrialReads } from './open-trials.js'
 import { WaitingCalls } from './waiting-calls.js'
-import { levelTooLow } from '../../../domain/wording/documents/index.js'
+import { levelTooLow } from '../../../domain/wording/index.js'
 
 export interface DispatcherOptions {
   readonly node: Pick<NodePort, 'read'>

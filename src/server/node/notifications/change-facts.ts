@@ -8,7 +8,7 @@ import {
   type TrialSummary,
   type WaitingChange,
 } from '../../../domain/queries/index.js'
-import { readFindings } from '../../../domain/wording/review/index.js'
+import { readFindings } from '../../../domain/checks/index.js'
 import {
   coverageText,
   ratingOf,

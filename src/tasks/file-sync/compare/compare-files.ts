@@ -2,7 +2,7 @@
 import { isSealedJson, isAtOrBelow } from '../../../core/approval/index.js'
 import type { DiffView, EntryView, HistoryView } from '../../../domain/queries/index.js'
 import type { CountersignClient } from '../../../client/api/index.js'
-import { contentLine, isSameWritten } from '../../../domain/wording/review/index.js'
+import { contentLine, isSameWritten } from '../../../domain/differences/index.js'
 import { writtenBy } from '../plan/change-ids.js'
 import { FileBase } from './file-base.js'
 import type { KnownSecrets, SecretComparer } from '../secrets/known-secrets.js'

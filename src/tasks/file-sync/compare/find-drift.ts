@@ -1,6 +1,6 @@
 /** Says where the files and the cluster differ, in values or in layout. `drift` reports this, and `import` answers for it. */
 import { placeOf, type Layouts } from '../../../core/approval/index.js'
-import { knownValueOf, layoutsIn } from '../../../domain/wording/documents/index.js'
+import { knownValueOf, layoutsIn } from '../../../domain/layouts/index.js'
 import { spellingAt } from '../../../domain/formats/index.js'
 import type { DiffView } from '../../../domain/queries/index.js'
 import { readPolicies, type ClusterReads } from '../../../client/api/internal.js'

@@ -7,7 +7,7 @@ import {
   type Layouts,
 } from '../../../core/approval/index.js'
 import { ignoring } from '../../../base/failures.js'
-import { knownValueOf, layoutsIn } from '../../../domain/wording/documents/index.js'
+import { knownValueOf, layoutsIn } from '../../../domain/layouts/index.js'
 import type { ClusterReads } from '../../../client/api/internal.js'
 
 /** Returns what the nearest layout above the prefix says about it, as a layout at the prefix. */

@@ -11,7 +11,7 @@ import {
   type Readership,
   type Rule,
 } from '../../../core/approval/index.js'
-import { isPartOfFile } from '../../../domain/wording/documents/index.js'
+import { isPartOfFile } from '../../../domain/layouts/index.js'
 import { deliversAlike, type ImportedFile } from './file-layouts.js'
 import { withSmallLayouts } from './small-layouts.js'
 import { splitLayout, type SplitLayout } from './split-layout.js'

@@ -21,12 +21,7 @@ import { CountersignError } from '../../../base/errors.js'
 import { badInput } from '../../../base/failures.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import { pushAll } from '../../../base/lists.js'
-import {
-  isPartOfFile,
-  knownValueOf,
-  layoutsIn,
-  withSyntax,
-} from '../../../domain/wording/documents/index.js'
+import { isPartOfFile, knownValueOf, layoutsIn, withSyntax } from '../../../domain/layouts/index.js'
 import { treeOf, valueAt } from '../../../domain/formats/index.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 import type { DiffView, EntryView } from '../../../domain/queries/index.js'

@@ -8,7 +8,7 @@ import {
 } from '../../../core/approval/index.js'
 import { ignoring } from '../../../base/failures.js'
 import { shortId } from '../../../base/short-id.js'
-import { layoutsIn } from '../../../domain/wording/documents/index.js'
+import { layoutsIn } from '../../../domain/layouts/index.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { ClusterReads } from '../../../client/api/internal.js'
 import { writesIn } from '../plan/change-ids.js'

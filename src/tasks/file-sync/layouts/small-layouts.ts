@@ -13,7 +13,7 @@ import {
   type Position,
   type Rank,
 } from '../../../core/approval/index.js'
-import { asPartOfFile } from '../../../domain/wording/documents/index.js'
+import { asPartOfFile } from '../../../domain/layouts/index.js'
 import { makeLayout, needsOrder, spellingAt } from '../../../domain/formats/index.js'
 import { canonicalText, sha256OfText } from '../../../core/signing/index.js'
 import { innerText, type Folder, type ImportedFile } from './file-layouts.js'

@@ -14,7 +14,7 @@ import {
   type Path,
 } from '../../../core/approval/index.js'
 import { groupedBy } from '../../../base/grouped-by.js'
-import { isReviewMark, withSyntax } from '../../../domain/wording/documents/index.js'
+import { isReviewMark, withSyntax } from '../../../domain/layouts/index.js'
 import { makeLayout, needsOrder } from '../../../domain/formats/index.js'
 import {
   fileOf,

@@ -17,7 +17,7 @@ import {
   type CountersignClient,
   type OpenedRevision,
 } from '../../../client/api/index.js'
-import { contentLine, exactLine } from '../../../domain/wording/review/index.js'
+import { contentLine, exactLine } from '../../../domain/differences/index.js'
 
 /** Identifies an import: the same prefix and source mean the same import. */
 export interface ImportOrigin {

@@ -8,7 +8,7 @@ import {
   type OpenedRevision,
 } from '../../../client/api/index.js'
 import type { ChangeView, DiffView, EntryView } from '../../../domain/queries/index.js'
-import { contentLine, exactLine } from '../../../domain/wording/review/index.js'
+import { contentLine, exactLine } from '../../../domain/differences/index.js'
 import { isMadeBy, writesIn, exactlyWrittenBy, type ImportOrigin } from './change-ids.js'
 
 export interface EarlierChange {

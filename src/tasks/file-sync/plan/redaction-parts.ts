@@ -6,7 +6,7 @@
 import { partIds } from '../../../core/approval/index.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import type { ChangeRequest } from '../../../client/changes/index.js'
-import { partTitle } from '../../../domain/wording/review/index.js'
+import { partTitle } from '../../../domain/promotions/index.js'
 import type { RewritePlan } from './plan-rewrite.js'
 import { afterRewrites, requestOfRewrite, rewriteBefore } from './rewrite-requests.js'
 

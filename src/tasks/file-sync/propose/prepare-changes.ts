@@ -20,7 +20,7 @@ import {
   type ChangeRequest,
   type AuthorAccess,
 } from '../../../client/changes/index.js'
-import { overwriteMarks } from '../../../domain/wording/review/index.js'
+import { overwriteMarks } from '../../../domain/review/index.js'
 import { ImportIds, type ImportOrigin } from '../plan/change-ids.js'
 import { pullRequestTool, type EarlierChange } from '../plan/earlier-imports.js'
 import { expansionNotes } from '../plan/expansion-notes.js'

@@ -10,7 +10,7 @@ import {
 } from '../../../client/changes/index.js'
 import { namesOf } from '../../../client/changes/path-names.js'
 import { signAsync, composeAction, type CountersignClient } from '../../../client/api/index.js'
-import type { ShownTrial } from '../../../domain/wording/review/index.js'
+import type { ShownTrial } from '../../../domain/trials/index.js'
 import { shortCode } from '../../../core/signing/index.js'
 import { isUntouched, type EarlierChange } from '../plan/earlier-imports.js'
 import { findLeftDrift } from '../plan/left-drift.js'

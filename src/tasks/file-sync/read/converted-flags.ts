@@ -3,7 +3,7 @@ import { badInput } from '../../../base/failures.js'
 import { isAtOrBelow, isPath, pathOfName } from '../../../core/approval/index.js'
 import { flagsFolder } from '../../../domain/flags/index.js'
 import { convertFlags, valueAt, type RawValue } from '../../../domain/formats/index.js'
-import { escapeLine } from '../../../domain/wording/review/index.js'
+import { escapeLine } from '../../../domain/wording/index.js'
 import type { Conversion, Placing, Setting } from './setting.js'
 
 /** Returns undefined for any other file, and if the author has chosen the levels. Throws INPUT_INVALID. */

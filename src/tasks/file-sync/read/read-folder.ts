@@ -11,7 +11,7 @@ import { badInput, readFailure } from '../../../base/failures.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import { firstFew } from '../../../base/wording.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
-import { escapeLine } from '../../../domain/wording/review/index.js'
+import { escapeLine } from '../../../domain/wording/index.js'
 
 interface SettingsFile {
   readonly file: string

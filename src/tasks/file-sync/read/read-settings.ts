@@ -31,7 +31,7 @@ import {
   type Reading,
 } from '../../../domain/formats/index.js'
 import { readCurrent } from '../../../client/api/index.js'
-import { contentLine } from '../../../domain/wording/review/index.js'
+import { contentLine } from '../../../domain/differences/index.js'
 import type { ClusterReads } from '../../../client/api/internal.js'
 import { convertedSettings, isComparedWith } from './converted-flags.js'
 import { filesInFolder, leftOutLines, type LeftOut } from './read-folder.js'

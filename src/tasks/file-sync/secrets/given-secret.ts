@@ -5,7 +5,7 @@ import { decodeText, withoutLastBreak } from '../../../base/text.js'
 import { readTypedJson, sealJson, sealValue } from '../../../client/api/in-browser.js'
 import type { SealedContent, SealTarget } from '../../../client/api/index.js'
 import type { Json } from '../../../core/signing/index.js'
-import type { WrittenContent } from '../../../domain/wording/review/index.js'
+import type { WrittenContent } from '../../../domain/differences/index.js'
 import { sealedBytes } from './secret-tags.js'
 
 /** A ciphertext shows only that it holds JSON, and how long that is. */

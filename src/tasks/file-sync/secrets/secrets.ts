@@ -18,7 +18,7 @@ import {
   editNeighbours,
   type Neighbour,
   type ShownDiff,
-} from '../../../domain/wording/review/index.js'
+} from '../../../domain/differences/index.js'
 import { listOfPart } from '../../../domain/formats/index.js'
 
 /**

@@ -8,7 +8,7 @@ import type { SealedContent } from '../../../client/api/index.js'
 import type { EarlierChange } from '../plan/earlier-imports.js'
 import type { SecretComparer } from './known-secrets.js'
 import { plainOf } from '../read/read-settings.js'
-import { exactLine } from '../../../domain/wording/review/index.js'
+import { exactLine } from '../../../domain/differences/index.js'
 import type { ClusterReads } from '../../../client/api/internal.js'
 
 interface Waiting {

@@ -6,7 +6,7 @@ import { pushAll } from '../../../base/lists.js'
 import { tryParseJson } from '../../../base/parse-json.js'
 import { listOf, membersOf } from '../../../base/unknown-json.js'
 import { fetchExternal } from '../../../base/proxy-fetch.js'
-import { escapeLine } from '../../../domain/wording/review/index.js'
+import { escapeLine } from '../../../domain/wording/index.js'
 import { forgeLimits } from './limits.js'
 import { askedPauseMs } from './rate-limit.js'
 

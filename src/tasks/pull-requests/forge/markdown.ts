@@ -1,6 +1,6 @@
 /** Keeps users' text from being read as Markdown, a mention, a reference or a quick action of GitLab. */
 import { truncate } from '../../../base/wording.js'
-import { escapeSentence } from '../../../domain/wording/review/index.js'
+import { escapeSentence } from '../../../domain/wording/index.js'
 
 const lineCharactersMax = 1000
 

@@ -4,7 +4,7 @@ import { counted, firstFew } from '../../../base/wording.js'
 import { titleOfEdits, type ProposalRequest } from '../../../client/api/in-browser.js'
 import type { ChangesQuery } from '../../../client/api/index.js'
 import type { ClusterReads } from '../../../client/changes/index.js'
-import { escapeLine } from '../../../domain/wording/review/index.js'
+import { escapeLine } from '../../../domain/wording/index.js'
 import {
   planPaste,
   type PasteChoice,

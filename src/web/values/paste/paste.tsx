@@ -8,7 +8,7 @@ import {
   textOf,
   type SettingsFormat,
 } from '../../../domain/formats/index.js'
-import { escapeLine } from '../../../domain/wording/review/index.js'
+import { escapeLine } from '../../../domain/wording/index.js'
 import { readPasted, type Pasted } from '../../../tasks/file-sync/index.js'
 import { CannotSign, useObstacles } from '../../keys/can-sign.js'
 import { Field, PageHeader, submitTo } from '../../parts/layout.js'

@@ -1,6 +1,7 @@
 /** The differences of a pasted file, each with what is to be done about it. */
 import { useState } from 'preact/hooks'
-import { contentLine, escapeLine } from '../../../domain/wording/review/index.js'
+import { contentLine } from '../../../domain/differences/index.js'
+import { escapeLine } from '../../../domain/wording/index.js'
 import type { PasteChoice, PasteDoubt, PasteRow } from '../../../tasks/file-sync/index.js'
 import { Table, type Column } from '../../parts/table.js'
 import { UserText } from '../../parts/user-text.js'

@@ -1,6 +1,6 @@
 /** Asks whether names that differ only in case or separators mean the settings that the folder has. */
 import { firstFew } from '../../../base/wording.js'
-import { escapeLine } from '../../../domain/wording/review/index.js'
+import { escapeLine } from '../../../domain/wording/index.js'
 import type { PastePlan } from '../../../tasks/file-sync/index.js'
 
 const namedMax = 20

@@ -3,7 +3,7 @@ import { decodePolicy, type Rule } from '../../../../src/core/approval/index.js'
 import {
   policySchema,
   schemaFaults,
-} from '../../../../src/domain/wording/documents/policy-schema.js'
+} from '../../../../src/domain/governance/policies/policy-schema.js'
 import { parseYaml } from '../../../../src/domain/formats/documents/read-document.js'
 import type { Json } from '../../../../src/core/signing/index.js'
 import { readRepositoryFile } from '../../../support/repository.js'

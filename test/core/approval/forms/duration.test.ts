@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { durationMs, parseDuration } from '../../../../src/core/approval/index.js'
-import { policySchema } from '../../../../src/domain/wording/documents/policy-schema.js'
+import { policySchema } from '../../../../src/domain/governance/policies/policy-schema.js'
 import '../../../support/property-seed.js'
 
 await t.test('good and bad durations', (t) => {

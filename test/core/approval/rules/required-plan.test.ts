@@ -13,7 +13,7 @@ import { tightensPolicy } from '../../../../src/core/approval/rules/weakening.js
 import { checkShares } from '../../../../src/core/approval/stages.js'
 import { policyAsSigned } from '../../../../src/domain/formats/index.js'
 import '../../../support/property-seed.js'
-import { describe, lines } from '../../../domain/wording/documents/examples.js'
+import { describe, lines } from '../../../domain/governance/examples.js'
 
 /** `a+b:5` is a stage of two labels for 5 minutes, and `10:5` one of a share. */
 const plan = (text: string): readonly Stage[] =>

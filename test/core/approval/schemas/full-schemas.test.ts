@@ -8,7 +8,7 @@ import {
   workOfEntry,
   type ValueSchema,
 } from '../../../../src/core/approval/index.js'
-import { uncheckedIn } from '../../../../src/domain/wording/documents/unchecked-keywords.js'
+import { uncheckedIn } from '../../../../src/domain/governance/schemas/unchecked-keywords.js'
 import { resolveAddress } from '../../../../src/core/approval/schemas/uri-reference.js'
 import type { Json } from '../../../../src/core/signing/index.js'
 import { bytesOf, genesisOf } from '../example.js'

@@ -13,7 +13,7 @@ import {
   type ValueSchema,
 } from '../../../../src/core/approval/index.js'
 import { validateEntry } from '../../../../src/core/approval/schemas/check-entry.js'
-import { shorterForms } from '../../../../src/domain/wording/documents/shorten-schema.js'
+import { shorterForms } from '../../../../src/domain/governance/schemas/shorten-schema.js'
 import { canonicalText, type Json } from '../../../../src/core/signing/index.js'
 import '../../../support/property-seed.js'
 import { bytesOf, genesisOf } from '../example.js'

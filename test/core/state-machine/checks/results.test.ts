@@ -1,7 +1,7 @@
 /** Which results of checks are accepted, which of them count, and what one service's key can do alone. */
 import t from 'tap'
 import { limits } from '../../../../src/core/approval/index.js'
-import { openCheckResult } from '../../../../src/domain/wording/review/open-messages.js'
+import { openCheckResult } from '../../../../src/domain/changes/open-messages.js'
 import { encodeCanonical, verifyStrict } from '../../../../src/core/signing/index.js'
 import { outdatedOnArrival } from '../../../../src/core/state-machine/checks/outdating.js'
 import { activationRowId } from '../../../../src/core/state-machine/state/records.js'

@@ -1,7 +1,7 @@
 /** A stage that cures failing units passes without the rest of its time. */
 import t from 'tap'
 import { unitReportsTrigger } from '../../../../src/core/approval/index.js'
-import { curedText } from '../../../../src/domain/wording/review/index.js'
+import { curedText } from '../../../../src/domain/rollouts/words/index.js'
 import type { JsonObject } from '../../../../src/core/signing/index.js'
 import { minute, outcome, second } from '../../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../../support/state-machine/receipt-harness.js'

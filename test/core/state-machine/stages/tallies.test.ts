@@ -9,7 +9,7 @@ import {
   type Rule,
 } from '../../../../src/core/approval/index.js'
 import { Proofs } from '../../../../src/client/api/proofs.js'
-import { recoveredText } from '../../../../src/domain/wording/review/index.js'
+import { recoveredText } from '../../../../src/domain/incidents/words/index.js'
 import { ProvenCursor } from '../../../../src/client/api/proven-cursor.js'
 import {
   encodeCanonical,

@@ -1,7 +1,8 @@
 /** Who can let a stage pass without reports, and what still holds it. */
 import t from 'tap'
-import { consequenceOf, possibleActions } from '../../../../src/domain/wording/review/index.js'
-import { openRevision } from '../../../../src/domain/wording/review/open-messages.js'
+import { consequenceOf } from '../../../../src/domain/review/index.js'
+import { possibleActions } from '../../../../src/domain/changes/index.js'
+import { openRevision } from '../../../../src/domain/changes/open-messages.js'
 import { hour, minute, outcome, second } from '../../../support/state-machine/harness.js'
 import { approved } from '../../../support/state-machine/required-rollouts.js'
 import { ReceiptHarness } from '../../../support/state-machine/receipt-harness.js'

@@ -4,12 +4,9 @@ import t from 'tap'
 import { linkedId } from '../../../../src/core/approval/linked-change.js'
 import { artifactOf } from '../../../../src/core/approval/index.js'
 import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
-import {
-  cellFacts,
-  groupWaiting,
-  plainText,
-  runningByTarget,
-} from '../../../../src/domain/wording/review/index.js'
+import { cellFacts, runningByTarget } from '../../../../src/domain/services/index.js'
+import { groupWaiting } from '../../../../src/domain/promotions/index.js'
+import { plainText } from '../../../../src/domain/wording/index.js'
 import { deploymentPath } from '../../../../src/domain/deployments/index.js'
 import { targetApprovalsMax } from '../../../../src/domain/queries/fleet/limits.js'
 import { publicReads } from '../../../../src/server/api/access/index.js'

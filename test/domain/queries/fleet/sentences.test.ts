@@ -1,11 +1,8 @@
 // @integration
 /** What the view of services says about replicas, switches and shared prefixes. */
 import t from 'tap'
-import {
-  cellFacts,
-  plainText,
-  unitValuesPhrase,
-} from '../../../../src/domain/wording/review/index.js'
+import { cellFacts, unitValuesPhrase } from '../../../../src/domain/services/index.js'
+import { plainText } from '../../../../src/domain/wording/index.js'
 import { publicReads } from '../../../../src/server/api/access/index.js'
 import { servicesMethods } from '../../../../src/wire/index.js'
 import { FleetScene } from '../../../support/fleet-scene.js'

@@ -2,7 +2,7 @@
 /** The rows and cells of the view of services, and who sees what of them. */
 import t from 'tap'
 import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
-import { Environments } from '../../../../src/domain/wording/documents/index.js'
+import { Environments } from '../../../../src/domain/environments/index.js'
 import { cellItemsMax, serviceUnitsMax } from '../../../../src/domain/queries/fleet/limits.js'
 import { publicReads } from '../../../../src/server/api/access/index.js'
 import { servicesMethods } from '../../../../src/wire/index.js'

@@ -1,12 +1,8 @@
 /** What readers are told about standing approvals, their uses, and temporary changes. */
 import t from 'tap'
 import { atOnce } from '../../../../src/base/steps.js'
-import {
-  isRolledBack,
-  restoredBase,
-  shownCounts,
-  shownState,
-} from '../../../../src/domain/wording/review/index.js'
+import { isRolledBack, shownCounts, shownState } from '../../../../src/domain/changes/index.js'
+import { restoredBase } from '../../../../src/domain/rollbacks/index.js'
 import type { StandingList } from '../../../../src/domain/queries/index.js'
 import { publicReads } from '../../../../src/server/api/access/index.js'
 import { listStanding } from '../../../../src/server/api/reading/index.js'

@@ -2,9 +2,10 @@
 import { atOnce } from '../../../../src/base/steps.js'
 import { readTrouble } from '../../../../src/client/changes/index.js'
 import type { ServiceDetail } from '../../../../src/domain/queries/index.js'
-import { plainText, type TroubleStep } from '../../../../src/domain/wording/review/index.js'
-import { adoptionsOf } from '../../../../src/server/api/reports/adoptions.js'
-import { RequestAlarms } from '../../../../src/server/api/reports/request-alarms.js'
+import { plainText } from '../../../../src/domain/wording/index.js'
+import type { TroubleStep } from '../../../../src/domain/trouble/index.js'
+import { adoptionsOf } from '../../../../src/server/api/replicas/adoptions.js'
+import { RequestAlarms } from '../../../../src/server/api/replicas/incidents/request-alarms.js'
 import { troubleSourceOf } from '../../../support/trouble-source.js'
 import type { SimCluster } from './sim-cluster.js'
 

@@ -1,5 +1,5 @@
 /** Lets two causes of trouble meet, the second at some phase of the first, and returns which properties that broke. */
-import type { TroubleStep } from '../../../../src/domain/wording/review/index.js'
+import type { TroubleStep } from '../../../../src/domain/trouble/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import { minute } from '../../../support/state-machine/harness.js'
 import { hasChange } from './sim-fleet.js'

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { configFor, everybody, nodeFor } from '../../../../src/server/api/access/index.js'
 import type { ConfigReads } from '../../../../src/server/node/ports/index.js'
-import { LiveUpdates } from '../../../../src/server/api/admin/live.js'
+import { LiveUpdates } from '../../../../src/server/api/status-port/page/live.js'
 import { AuditHarness } from '../../../support/state-machine/audit-harness.js'
 import { json, signerOf } from '../../../support/state-machine/harness.js'
 import { approved, rolloutHarness } from '../../../support/state-machine/required-rollouts.js'

@@ -1,6 +1,6 @@
 /** The text of a check may quote values, so only those who may read all that the check read get it. */
 import t from 'tap'
-import { openCheckResult } from '../../../../src/domain/wording/review/open-messages.js'
+import { openCheckResult } from '../../../../src/domain/changes/open-messages.js'
 import { nodeFor } from '../../../../src/server/api/access/index.js'
 import { FakeCluster } from '../../../support/fake-cluster.js'
 import { quorum } from '../../../support/state-machine/audit-harness.js'

@@ -10,7 +10,7 @@ import { composeReadToken, connect, type ReadAs } from '../../../../src/client/a
 import type { CountersignError } from '../../../../src/base/errors.js'
 import { encodeCanonical, type Json } from '../../../../src/core/signing/index.js'
 import { writeKeyFile } from '../../../../src/core/signing/key-file.js'
-import { createStatusServer } from '../../../../src/server/api/admin/server.js'
+import { createStatusServer } from '../../../../src/server/api/status-port/server.js'
 import { FakeCluster } from '../../../support/fake-cluster.js'
 import { AuditHarness } from '../../../support/state-machine/audit-harness.js'
 import { run } from '../../../cli/terminal.js'

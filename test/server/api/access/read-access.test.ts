@@ -14,7 +14,7 @@ import {
 } from '../../../../src/client/api/index.js'
 import type { NodePort } from '../../../../src/server/node/ports/index.js'
 import { toBase64, type Json } from '../../../../src/core/signing/index.js'
-import { createStatusServer } from '../../../../src/server/api/admin/server.js'
+import { createStatusServer } from '../../../../src/server/api/status-port/server.js'
 import {
   auditMethods,
   changesMethods,

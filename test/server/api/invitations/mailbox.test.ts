@@ -10,7 +10,7 @@ import {
   type SignedRequest,
   type Terms,
 } from '../../../../src/client/api/invitations/index.js'
-import { recipientCode } from '../../../../src/domain/wording/review/index.js'
+import { recipientCode } from '../../../../src/domain/review/index.js'
 import { makeKeyRequest } from '../../../../src/tasks/provisioning/index.js'
 import { Mailbox, Register } from '../../../../src/server/api/invitations/index.js'
 import { generateSigner } from '../../../../src/core/signing/key-file.js'

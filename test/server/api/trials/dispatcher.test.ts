@@ -3,7 +3,7 @@ import { setImmediate as nextIteration } from 'node:timers/promises'
 import t from 'tap'
 import { epochPath, limits } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
-import { shownTrials, trialAdvice } from '../../../../src/domain/wording/review/index.js'
+import { shownTrials, trialAdvice } from '../../../../src/domain/trials/index.js'
 import { Leases } from '../../../../src/server/api/trials/leases.js'
 import {
   awayMs,

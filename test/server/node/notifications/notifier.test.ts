@@ -17,7 +17,7 @@ import {
 import { reportsPatienceMs } from '../../../../src/server/node/notifications/limits.js'
 import { bodyOf } from '../../../../src/server/node/notifications/formats/formats.js'
 import type { NodeContact, NoticeType } from '../../../../src/server/node/notifications/notice.js'
-import { noUnits } from '../../../../src/server/api/reports/index.js'
+import { noUnits } from '../../../../src/server/api/replicas/index.js'
 import { IncidentScene } from '../../../support/incident-scene.js'
 import { noticeSources } from '../../../../src/server/start/notice-sources.js'
 import { webhookAt, type Webhook } from '../../../../src/server/node/notifications/webhook.js'

@@ -2,11 +2,8 @@
 /** When an incident began and what ended it, from the reports of units to the words that people read. */
 import t from 'tap'
 import { unitReportsTrigger } from '../../../../src/core/approval/index.js'
-import {
-  adoptionText,
-  isCleanRollback,
-  recoveredText,
-} from '../../../../src/domain/wording/review/index.js'
+import { adoptionText } from '../../../../src/domain/rollouts/words/index.js'
+import { isCleanRollback, recoveredText } from '../../../../src/domain/incidents/words/index.js'
 import { describeTimeline } from '../../../../src/domain/queries/index.js'
 import { publicAdoption } from '../../../../src/server/start/notice-sources.js'
 import { IncidentScene } from '../../../support/incident-scene.js'

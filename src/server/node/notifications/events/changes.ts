@@ -6,7 +6,8 @@ import {
   type Id,
 } from '../../../../core/approval/index.js'
 import { shortId } from '../../../../base/short-id.js'
-import { lapseTexts, earlyEndText } from '../../../../domain/wording/documents/index.js'
+import { lapseTexts } from '../../../../domain/deployments/words/index.js'
+import { earlyEndText } from '../../../../domain/wording/index.js'
 import type { Json } from '../../../../core/signing/index.js'
 import {
   restrictedText,

@@ -1,13 +1,13 @@
 import { unitReportsTrigger } from '../../../../core/approval/index.js'
 import {
   endingText,
-  rollbackHarmText,
-  keepsRunningText,
   quotedCounts,
-  triggerText,
-} from '../../../../domain/wording/documents/index.js'
+  readEvidence,
+  rollbackHarmText,
+} from '../../../../domain/incidents/index.js'
+import { keepsRunningText } from '../../../../domain/deployments/words/index.js'
+import { triggerText } from '../../../../domain/wording/index.js'
 import { shortId } from '../../../../base/short-id.js'
-import { readEvidence } from '../../../../domain/incidents/index.js'
 import type { IncidentSummary, IncidentView } from '../../../../domain/queries/index.js'
 import { detachedIn, type ChangeFacts } from '../change-facts.js'
 import { noticeLifeMs, patienceMs } from '../limits.js'

@@ -1,6 +1,6 @@
 import type { HealingView } from '../../../../domain/queries/index.js'
 import { counted } from '../../../../base/wording.js'
-import { spareVoters } from '../../../../domain/wording/review/index.js'
+import { spareVoters } from '../../../../domain/cluster-health/index.js'
 import { silencePatienceMs } from '../limits.js'
 import { nodeNotice, type Notice, type NoticeScan, type NoticeType } from '../notice.js'
 

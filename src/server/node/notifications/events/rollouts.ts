@@ -1,4 +1,4 @@
-import { stageNumberText } from '../../../../domain/wording/documents/index.js'
+import { stageNumberText } from '../../../../domain/wording/index.js'
 import type { LiveChange, RunningRollout } from '../../../../domain/queries/index.js'
 import { changeNotice, type Notice, type NoticeScan } from '../notice.js'
 import { say } from '../phrase.js'

@@ -1,7 +1,7 @@
 /** Tells those who approved a standing approval that it needs a renewal. Its uses have the notices of any change. */
-import { renewalCommand, suspensionText } from '../../../../domain/wording/documents/index.js'
+import { renewalCommand, suspensionText } from '../../../../domain/wording/index.js'
 import type { StandingView } from '../../../../domain/queries/index.js'
-import { isStandingValid } from '../../../../domain/wording/review/index.js'
+import { isStandingValid } from '../../../../domain/changes/index.js'
 import { renewalNoticeMsMax } from '../limits.js'
 import { changeNotice, type Notice, type NoticeScan } from '../notice.js'
 import { say } from '../phrase.js'

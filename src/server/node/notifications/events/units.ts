@@ -2,7 +2,8 @@
 import { unitReportsTrigger } from '../../../../core/approval/index.js'
 import { shortId } from '../../../../base/short-id.js'
 import type { Adoption, Straggler } from '../../../../domain/rollouts/index.js'
-import { ongoingText, stageNumberText } from '../../../../domain/wording/documents/index.js'
+import { ongoingText } from '../../../../domain/incidents/index.js'
+import { stageNumberText } from '../../../../domain/wording/index.js'
 import type {
   IncidentSummary,
   OngoingIncident,

@@ -2,7 +2,7 @@
 import { groupedBy } from '../../../../base/grouped-by.js'
 import { shortId } from '../../../../base/short-id.js'
 import { counted, truncate } from '../../../../base/wording.js'
-import { trialStateWords } from '../../../../domain/wording/documents/index.js'
+import { trialStateWords } from '../../../../domain/trials/index.js'
 import type { ChangeFacts, Needed, TrialFacts } from '../change-facts.js'
 import { pathsShownMax, peopleNamedMax, usersTextLengthMax } from '../limits.js'
 import type { Notice } from '../notice.js'

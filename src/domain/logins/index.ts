@@ -1,0 +1,17 @@
+/** Decides whose address a login has, and what approvers are told about it. */
+export {
+  accountOfEmail,
+  accountsOfLogin,
+  confirmedBy,
+  confirmedVerdict,
+  hasEmail,
+  hasLogin,
+  loginKeyIn,
+  ownersOfEmail,
+  ownersOfLogin,
+  unconfirmedVerdict,
+  type Confirmed,
+  type LoginHolder,
+  type LoginKey,
+  type LoginVerdict,
+} from './login-verdict.js'

@@ -1,0 +1,32 @@
+/** Says how far a change has come, and what watches it. */
+export {
+  adoptionText,
+  isExplainedByUnits,
+  isWorthShowing,
+  livenessOf,
+  nextStepTexts,
+  stragglerStateText,
+  waitsForText,
+  type Liveness,
+} from './adoption-texts.js'
+export { forecastTexts } from './forecast-texts.js'
+export {
+  requestFindingText,
+  requestGroupNames,
+  requestRows,
+  requestTones,
+} from './request-texts.js'
+export {
+  curedText,
+  nextStagePhrase,
+  quotedText,
+  rolloutPhrase,
+  selectionText,
+  stageText,
+  titledMark,
+  waivedStageText,
+  waiverNeedsText,
+  waiverText,
+  wordText,
+  type RolloutProgress,
+} from './rollout-texts.js'

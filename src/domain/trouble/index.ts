@@ -1,0 +1,11 @@
+/** Says which service is unhealthy, why, and what the person on call can do. */
+export { cellName, cellsOf, explainTrouble, isUnwellCell, recentHours } from './explain-trouble.js'
+export type {
+  ChangeFacts,
+  Circumstances,
+  NamedCell,
+  RecentEvent,
+  Trouble,
+  TroubleFacts,
+  TroubleStep,
+} from './types.js'

@@ -1,0 +1,11 @@
+/** How the reports of units reach the nodes (docs/reference/unit-reports.md). */
+export { adoptionsOf, noUnits, type Fleet } from './adoptions.js'
+export { ReportIntake } from './reports/intake.js'
+export { reportTickMs } from './reports/listening.js'
+export { NodeReports } from './node-reports.js'
+export { ReportRelay } from './reports/relay.js'
+export type { Guests } from './stuck-readers/guests.js'
+export { Sightings } from './stuck-readers/sightings.js'
+export { getService, listServices } from './services.js'
+export { withCheck } from './submit-checks.js'
+export { decodeProposal } from './decode-proposal.js'

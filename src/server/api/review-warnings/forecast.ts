@@ -1,0 +1,69 @@
+/** Tells those who are about to sign a change what will watch it. */
+import {
+  combineReports,
+  isSystemPath,
+  unitReportsTrigger,
+  type Path,
+  type ProposeBody,
+} from '../../../core/approval/index.js'
+import { definedFields } from '../../../base/defined-fields.js'
+import { filterInSteps } from '../../../base/lists-in-steps.js'
+import type { Steps } from '../../../base/steps.js'
+import {
+  countingReporters,
+  distinctReporters,
+  forecastFor,
+  Reach,
+  type PlannedChange,
+} from '../../../domain/rollouts/index.js'
+import type { ChangeView } from '../../../domain/queries/index.js'
+import type { ConfigReads } from '../../node/ports/index.js'
+import type { Fleet } from '../replicas/index.js'
+
+type Terms = Pick<ChangeView, 'rules' | 'wayBack'>
+
+export function* forecastOf(
+  now: () => ConfigReads,
+  port: Fleet,
+  { body, terms }: { readonly body: ProposeBody | null | undefined; readonly terms: Terms },
+  maySee: (path: Path) => boolean,
+): Steps<Pick<ChangeView, 'forecast'>> {
+  const findings = port.findings?.()
+  if (!body || findings === undefined || !port.isComplete()) return {}
+  const paths = body.ops.map(({ path }) => path).filter((one) => !isSystemPath(one) && maySee(one))
+  if (paths.length === 0) return {}
+  const reach = new Reach({ delivery: { changeId: '', moves: [] }, paths })
+  const running = yield* filterInSteps(yield* port.units(), (unit) => {
+    const isGone = unit.isReplaced === true || unit.problem?.kind === 'silent'
+    return (
+      unit.presence === 'reporting' && !isGone && reach.isReadBy(unit) && unit.reads.every(maySee)
+    )
+  })
+  const { reports = { from: [] } } = combineReports(terms.rules)
+  const counted = (yield* distinctReporters(running)).filter(countingReporters(now(), reports))
+  const keys = new Set(counted.map(({ signer, person }) => `${signer} ${person}`))
+  const readers = yield* filterInSteps(running, (one) => keys.has(`${one.signer} ${one.person}`))
+  const forecast = yield* forecastFor(plannedOf(body, terms), readers, (unit) =>
+    findings.requestsPerSecond(unit),
+  )
+  return definedFields({ forecast })
+}
+
+function plannedOf(body: ProposeBody, terms: Terms): PlannedChange {
+  const hasMetrics =
+    terms.rules.some(({ rule }) => (rule.bake?.watch ?? []).length > 0) ||
+    (terms.wayBack?.triggers ?? []).some((name) => name !== unitReportsTrigger)
+  return { stages: body.stages ?? [], limit: limitOf(body, terms), hasMetrics }
+}
+
+function limitOf(
+  { kind, standing, ops }: ProposeBody,
+  { rules, wayBack: rollback }: Terms,
+): PlannedChange['limit'] {
+  const setsSecret = ops.some((op) => 'sealed' in op)
+  if (kind === 'emergency' || standing !== undefined || setsSecret) return 'protected'
+  if (combineReports(rules).reports === undefined) return 'no-reports'
+  const canRollBack =
+    rollback?.state === 'planned' && rollback.triggers.includes(unitReportsTrigger)
+  return canRollBack ? undefined : 'no-rollback'
+}

@@ -1,0 +1,117 @@
+/** The answers of a node's `/status`, as the OpenAPI document describes them. */
+import type { ClusterVerdict } from '../../../domain/cluster-health/index.js'
+import {
+  anyObject,
+  boolean,
+  explained,
+  integer,
+  number,
+  objectOf,
+  objects,
+  optional,
+  orNull,
+  text,
+  texts,
+} from '../http/index.js'
+import type { StatusView } from './status-view.js'
+
+const verdict = objectOf<ClusterVerdict>(
+  {
+    state: explained(text, '`healthy`, `degraded` or `unavailable`.'),
+    summary: text,
+    reasons: explained(objects, 'The most serious first.'),
+    notes: optional(objects),
+    canLose: optional(anyObject),
+    lastBackup: optional(orNull(anyObject)),
+  },
+  'Verdict',
+)
+
+export const nodeStatus = objectOf<StatusView>(
+  {
+    verdict,
+    node: objectOf<StatusView['node']>({
+      id: text,
+      incarnation: text,
+      version: text,
+      commit: text,
+      ready: boolean,
+      removed: boolean,
+      isolated: boolean,
+      clientAddress: text,
+      startedAtMs: number,
+      nowMs: number,
+    }),
+    cluster: objectOf<StatusView['cluster']>({
+      id: text,
+      name: text,
+      featureLevel: integer,
+      voters: texts,
+      members: objects,
+      configurationIndex: integer,
+      configurationCommitted: boolean,
+    }),
+    role: text,
+    term: integer,
+    leader: orNull(
+      objectOf<NonNullable<StatusView['leader']>>({ id: text, clientAddress: orNull(text) }),
+    ),
+    indexes: objectOf<StatusView['indexes']>({
+      first: integer,
+      last: integer,
+      durable: integer,
+      commit: integer,
+      applied: integer,
+    }),
+    changes: objectOf<StatusView['changes']>({
+      open: integer,
+      byState: anyObject,
+      ended: optional(integer),
+    }),
+    stateDigest: explained(text, 'All nodes have the same digest at the same index.'),
+    logTimeMs: number,
+    peers: objects,
+    health: objects,
+    measuredLinks: objects,
+    misplaced: objects,
+    setBack: objects,
+    copies: objects,
+    handovers: integer,
+    diskStalled: boolean,
+    clocks: objects,
+    clockProblem: orNull(text),
+    timeHeldBack: orNull(text),
+    certificates: objects,
+    raft: anyObject,
+    snapshot: anyObject,
+    log: anyObject,
+    audit: orNull(anyObject),
+    witnesses: objects,
+    maintenance: optional(anyObject),
+    signals: objects,
+    badSignals: objects,
+    ongoingIncidents: objects,
+    response: orNull(anyObject),
+    unratified: objects,
+    rollouts: objects,
+    refusals: integer,
+    noise: integer,
+    lastNoiseIndex: integer,
+    noiseAcknowledged: boolean,
+    watchers: integer,
+    configuration: explained(anyObject, 'What the node runs with, without secrets.'),
+  },
+  'NodeStatus',
+)
+
+export const repairStatus = objectOf(
+  {
+    verdict,
+    node: objectOf({ id: text, ready: boolean }),
+    state: explained(text, '`repairing`, while the node repairs its log.'),
+    damages: objects,
+    missing: orNull(objectOf({ from: integer, to: integer })),
+    rounds: integer,
+  },
+  'RepairStatus',
+)
