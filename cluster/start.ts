@@ -9,7 +9,7 @@ import { StandardStreams } from '../src/base/standard-streams.js'
 import {
   readClusterFile,
   runCluster,
-  type ClusterFile,
+  type LauncherFile,
 } from '../src/tasks/provisioning/launcher/index.js'
 import { isExample, proposeFirstChange } from './example/first-change.js'
 import { runExample } from './example/run-example.js'
@@ -36,7 +36,7 @@ In another terminal, in this folder:
 
 Ctrl-C stops the nodes; \`npm start\` continues with the same data.`
 
-function invitationTo({ nodes: [first] }: ClusterFile): readonly string[] {
+function invitationTo({ nodes: [first] }: LauncherFile): readonly string[] {
   return [
     'A change by alice is waiting. Approve it as bob and carol in your browser:',
     '',
@@ -61,7 +61,7 @@ async function start(): Promise<number> {
   }
   const lines = next.split('\n')
   let stopServices: (() => Promise<void>) | undefined
-  const serving = async (file: ClusterFile): Promise<void> => {
+  const serving = async (file: LauncherFile): Promise<void> => {
     if (!isExample(file)) return
     try {
       if (await proposeFirstChange(file)) lines.unshift('', ...invitationTo(file))

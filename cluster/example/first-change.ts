@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { connect } from '../../src/client/api/index.js'
 import { exampleKeys } from '../../src/server/node/config/index.js'
-import type { ClusterFile } from '../../src/tasks/provisioning/launcher/index.js'
+import type { LauncherFile } from '../../src/tasks/provisioning/launcher/index.js'
 import { runProgram } from '../testing/harness/program.js'
 
 /** It leaves /prod/payments/ alone, which the README has its reader change. */
@@ -19,16 +19,16 @@ const proposal = [
   'An example. It takes effect once bob and carol have approved it.',
 ]
 
-export function isExample({ nodes }: ClusterFile): boolean {
+export function isExample({ nodes }: LauncherFile): boolean {
   return nodes.some(({ config }) => existsSync(path.join(path.dirname(config), exampleKeys.folder)))
 }
 
 /** Only a cluster that has this file is filled further, because an older one has become its owner's. */
-export const unfinishedMarkOf = ({ directory }: ClusterFile): string =>
+export const unfinishedMarkOf = ({ directory }: LauncherFile): string =>
   path.join(directory, 'example-unfinished')
 
 /** Proposes the change if the cluster has never had one. Returns whether it did. */
-export async function proposeFirstChange(file: ClusterFile): Promise<boolean> {
+export async function proposeFirstChange(file: LauncherFile): Promise<boolean> {
   const { directory, nodes, ca } = file
   const client = connect({ addresses: nodes.map((node) => node.client), ca })
   try {

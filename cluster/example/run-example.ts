@@ -6,7 +6,7 @@ import { splitAddress } from '../../src/base/address.js'
 import { Backoff, pause } from '../../src/base/backoff.js'
 import { messageOf } from '../../src/base/errors.js'
 import { connect } from '../../src/client/api/index.js'
-import type { ClusterFile } from '../../src/tasks/provisioning/launcher/index.js'
+import type { LauncherFile } from '../../src/tasks/provisioning/launcher/index.js'
 import { addService, setFirstValues } from './add-service.js'
 import { Background } from './background.js'
 import { sendCustomers } from './customers.js'
@@ -19,7 +19,7 @@ type Print = (line: string) => void
 type Report = (what: string) => (thrown: unknown) => void
 
 /** Returns a function that stops the services. */
-export function runExample(file: ClusterFile, print: Print): () => Promise<void> {
+export function runExample(file: LauncherFile, print: Print): () => Promise<void> {
   const logFile = path.join(file.directory, 'logs', 'example.log')
   const background = new Background(logFile)
   const report: Report = (what) => (thrown) => {
@@ -64,7 +64,7 @@ export function runExample(file: ClusterFile, print: Print): () => Promise<void>
   return () => background.stop()
 }
 
-function hasJoined(file: ClusterFile, { id }: ExampleService): boolean {
+function hasJoined(file: LauncherFile, { id }: ExampleService): boolean {
   return existsSync(path.join(placeOf(file, id, 'cluster'), 'services', `${id}.json`))
 }
 
@@ -119,7 +119,7 @@ async function keepRunning(
   }
 }
 
-function urlAbovePage({ nodes: [first] }: ClusterFile, offset: number): URL {
+function urlAbovePage({ nodes: [first] }: LauncherFile, offset: number): URL {
   const page = first?.status ?? ''
   const url = new URL(`http://${page}/`)
   url.port = String(splitAddress(page).port + offset)

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import path from 'node:path'
 import type { Json } from '../../src/core/signing/index.js'
-import type { ClusterFile } from '../../src/tasks/provisioning/launcher/index.js'
+import type { LauncherFile } from '../../src/tasks/provisioning/launcher/index.js'
 
 export interface ExampleService {
   readonly id: string
@@ -67,6 +67,6 @@ export const otherServices: readonly ExampleService[] = [
 ]
 
 /** Returns the path of a file or folder that belongs to a service. */
-export function placeOf({ directory }: ClusterFile, id: string, name: string): string {
+export function placeOf({ directory }: LauncherFile, id: string, name: string): string {
   return path.join(directory, id, name)
 }

@@ -1,11 +1,11 @@
 /** Makes changes in the example cluster with the commands that a team would use. Each step can resume after a stop. */
 import type { CountersignClient } from '../../src/client/api/index.js'
-import type { ClusterFile } from '../../src/tasks/provisioning/launcher/index.js'
+import type { LauncherFile } from '../../src/tasks/provisioning/launcher/index.js'
 import { People } from '../testing/harness/people.js'
 import type { Background } from './background.js'
 
 export interface Setup {
-  readonly file: ClusterFile
+  readonly file: LauncherFile
   readonly client: CountersignClient
   readonly background: Background
 }

@@ -48,7 +48,7 @@ const begin = '-----BEGIN CERTIFICATE-----'
 const end = '-----END CERTIFICATE-----'
 
 /** A TLS identity. All fields are PEM. */
-export interface Identity {
+export interface CertificateIdentity {
   /** One or more CAs. A peer with a certificate from any of them is accepted. */
   readonly ca: string
   readonly certificate: string
@@ -66,7 +66,7 @@ interface IdentityRules {
 
 /** Returns why this identity cannot replace the current one, as a sentence without a full stop, or null. */
 export function identityProblem(
-  identity: Identity,
+  identity: CertificateIdentity,
   { nowMs, name, anyIssuer = false }: IdentityRules,
 ): string | null {
   const chain = read(identity.certificate)
@@ -118,7 +118,7 @@ interface IdentityFiles {
 }
 
 /** An identity that follows its files, so renewal needs no restart. Read the fields at each use: they change. */
-export interface LiveIdentity extends Identity {
+export interface LiveIdentity extends CertificateIdentity {
   /** Calls the listener after each change. Returns a function that unsubscribes. */
   onRenewed(listener: () => void): () => void
 }
@@ -131,7 +131,7 @@ export type ReloadResult =
 interface ReloadingIdentityOptions {
   readonly files: IdentityFiles
   /** The files' content at startup. It is used without checks. */
-  readonly first: Identity
+  readonly first: CertificateIdentity
   readonly name?: string
   readonly wallMs: () => number
   readonly log: {
@@ -143,7 +143,7 @@ interface ReloadingIdentityOptions {
 export class ReloadingIdentity implements LiveIdentity {
   readonly #options: ReloadingIdentityOptions
   readonly #listeners = new Set<() => void>()
-  #current: Identity
+  #current: CertificateIdentity
   /** The problem found by the previous check, and the last problem that was logged. */
   #lastProblem: string | null = null
   #loggedProblem: string | null = null
@@ -251,7 +251,7 @@ export class ReloadingIdentity implements LiveIdentity {
   }
 }
 
-async function readIdentity(files: IdentityFiles): Promise<Identity | string> {
+async function readIdentity(files: IdentityFiles): Promise<CertificateIdentity | string> {
   try {
     const read = async (file: string): Promise<string> => decodeLeniently(await readFile(file))
     const ca = files.ca === undefined ? '' : await read(files.ca)
@@ -271,7 +271,7 @@ async function stampOf({ ca, certificate, key }: IdentityFiles): Promise<string 
   )
 }
 
-function isSame(a: Identity, b: Identity): boolean {
+function isSame(a: CertificateIdentity, b: CertificateIdentity): boolean {
   return a.ca === b.ca && a.certificate === b.certificate && a.key === b.key
 }
 

@@ -15,7 +15,7 @@ import path from 'node:path'
 import { CountersignError, systemCodeOf } from './errors.js'
 import { ignoreFile, keepOutOfGit } from './out-of-git.js'
 
-export interface Draft {
+export interface FileDraft {
   readonly at: string
   readonly target: string
 }
@@ -51,7 +51,7 @@ export async function refuseExisting(targets: readonly string[]): Promise<void> 
 export async function beginDraft(
   target: string,
   ignored: readonly string[] = ['*'],
-): Promise<Draft> {
+): Promise<FileDraft> {
   const parent = (await exists(target)) ? target : path.dirname(target)
   await mkdir(parent, { recursive: true })
   const prefix = prefixOf(target)
@@ -72,7 +72,7 @@ export async function beginDraft(
  * `placed`, so that the caller can remove them after a failure.
  */
 export async function placeDraft(
-  { at, target }: Draft,
+  { at, target }: FileDraft,
   last: string,
   placed: string[],
 ): Promise<void> {

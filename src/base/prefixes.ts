@@ -1,9 +1,9 @@
 /** A read is what a watch names: a prefix that ends with a slash, or one path. */
 
 /** One read, or several. */
-export type Reads = string | readonly string[]
+export type ReadPrefixes = string | readonly string[]
 
-export function covers(reads: Reads, path: string): boolean {
+export function covers(reads: ReadPrefixes, path: string): boolean {
   if (typeof reads !== 'string') return reads.some((read) => covers(read, path))
   return reads.endsWith('/') ? path.startsWith(reads) : path === reads
 }
@@ -39,25 +39,26 @@ export function commonFolderOf(reads: readonly string[]): string {
 }
 
 /** What one list or watch asks for. */
-export interface Range {
+export interface PathRange {
   readonly prefix: string
   /** Narrows it to these prefixes under it. */
   readonly within?: readonly string[] | undefined
 }
 
-export function rangeOf(prefixes: readonly string[]): Range {
+export function rangeOf(prefixes: readonly string[]): PathRange {
   const [prefix = '/', ...others] = prefixes
   return others.length === 0 ? { prefix } : { prefix: commonFolderOf(prefixes), within: prefixes }
 }
 
-export const prefixesIn = ({ prefix, within = [] }: Range): readonly string[] =>
+export const prefixesIn = ({ prefix, within = [] }: PathRange): readonly string[] =>
   within.length > 0 ? within : [prefix]
 
-export const isInRange = (range: Range, path: string): boolean => covers(prefixesIn(range), path)
+export const isInRange = (range: PathRange, path: string): boolean =>
+  covers(prefixesIn(range), path)
 
 /** Keeps what a watch of the range delivers. A list of one path also has what is under it, which a watch would leave stale. */
 export function watchedIn<Entry extends { readonly path: string }>(
-  range: Range,
+  range: PathRange,
   entries: readonly Entry[],
 ): readonly Entry[] {
   return entries.filter(({ path }) => isInRange(range, path))

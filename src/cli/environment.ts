@@ -13,7 +13,7 @@ export type { TextSink }
  * - `job` waits unattended, so SIGHUP stops it only in a terminal.
  * - `daemon` is a job whose output is a log: losing lines is no failure.
  */
-export type Role = 'stream' | 'job' | 'daemon'
+export type EnvironmentRole = 'stream' | 'job' | 'daemon'
 
 export interface CliEnvironment {
   readonly variables: Readonly<Record<string, string | undefined>>
@@ -32,7 +32,7 @@ export interface CliEnvironment {
   connect(options: ConnectOptions): Promise<CountersignClient>
   /** Calls back on a signal that asks the command to stop. Returns a function that removes the listeners. */
   onInterrupt(callback: () => void): () => void
-  runAs(role: Role): void
+  runAs(role: EnvironmentRole): void
 }
 
 /** The environment is not spread, because its getters must stay lazy. */

@@ -103,7 +103,7 @@ const hiddenDetails: ReadonlySet<string> = new Set([
   'changes',
   // Each cluster has printed its own outcome.
   'clusters',
-  // The message of `--wait` names the units.
+  // The message of `--wait` names the replicas.
   'adoption',
   // These let a program tell apart failures with one code. The message and its advice say the same.
   'missingOption',

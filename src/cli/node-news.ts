@@ -4,7 +4,7 @@ import type { ClusterDirectory, ConnectOptions, CountersignClient } from '../cli
 import type { CliEnvironment } from './environment.js'
 import { LearnedNodes } from './learned-nodes.js'
 import type { Output } from './output.js'
-import type { Route } from './route.js'
+import type { CommandRoute } from './route.js'
 import type { SharedOptions } from './shared-options.js'
 import { escapeLine } from './terminal-text.js'
 
@@ -26,7 +26,7 @@ interface Context {
   readonly output: Output
   readonly options: SharedOptions
   readonly isDryRun: boolean
-  readonly route: Pick<Route, 'via'>
+  readonly route: Pick<CommandRoute, 'via'>
   readonly eachNodeMs: number
   readonly readAsIfPrivate: ConnectOptions['readAsIfPrivate']
 }

@@ -7,7 +7,7 @@ import { onStopSignal, runUnattended } from '../base/process-signals.js'
 import { StandardStreams } from '../base/standard-streams.js'
 import { version } from '../base/version.js'
 import type { Tracing } from '../server/node/ports/index.js'
-import type { CliEnvironment, Role } from './environment.js'
+import type { CliEnvironment, EnvironmentRole } from './environment.js'
 import { fitLines } from './layout/fit-lines.js'
 import { createLog } from './output.js'
 
@@ -20,7 +20,7 @@ interface ProcessEnvironment extends CliEnvironment {
 const lastLinesMs = 1000
 
 export function processEnvironment(): ProcessEnvironment {
-  let role: Role | undefined
+  let role: EnvironmentRole | undefined
   let exiting: Promise<never> | undefined
   const streams = new StandardStreams(() => {
     if (role === 'stream') void environment.exit(0)

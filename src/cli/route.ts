@@ -17,7 +17,7 @@ type Destination = Pick<ClusterDirectory, 'clusterId' | 'restores' | 'nodes'>
 
 const direct = 'none'
 
-export class Route {
+export class CommandRoute {
   readonly #environment: CliEnvironment
   readonly #options: SharedOptions
   #cluster: Destination | undefined

@@ -19,7 +19,7 @@ import { knownClusters } from './known-clusters.js'
 import type { LearnTime, NodeNews } from './node-news.js'
 import { createOutput, type Output } from './output.js'
 import type { OwnKey } from './people/own-key.js'
-import { Route } from './route.js'
+import { CommandRoute } from './route.js'
 import { lengthText, parseTime } from '../base/time-text.js'
 import type { SharedOptions, TextOptions } from './shared-options.js'
 import { withMembers, type CliEnvironment } from './environment.js'
@@ -28,7 +28,7 @@ import type { Author } from '../client/changes/index.js'
 export interface Session {
   /** Its `connect` follows `route`. */
   readonly environment: CliEnvironment
-  readonly route: Route
+  readonly route: CommandRoute
   readonly output: Output
   /** The cluster folder. It may not exist yet. */
   readonly directory: string
@@ -126,7 +126,7 @@ export function createSession(
     readonly options?: SharedOptions
   } = {},
 ): Session {
-  const route = new Route(given, options)
+  const route = new CommandRoute(given, options)
   const environment = following(route, given)
   const name = commandName(command)
   const output = createOutput(environment, {
@@ -385,7 +385,7 @@ export function createSession(
   }
 }
 
-export function following(route: Route, environment: CliEnvironment): CliEnvironment {
+export function following(route: CommandRoute, environment: CliEnvironment): CliEnvironment {
   return withMembers(environment, {
     connect: (how) => environment.connect({ via: route.via, ...how }),
   })

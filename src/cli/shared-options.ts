@@ -151,7 +151,7 @@ export function parseStage(given: string): Stage {
   return { labels: splitList(readers).map(parseLabel), bake }
 }
 
-/** Parses `name=value`. Both parts are trimmed, because no unit has a label with surrounding spaces. */
+/** Parses `name=value`. Both parts are trimmed, because no replica has a label with surrounding spaces. */
 function parseLabel(text: string): Label {
   const [name = '', ...value] = normalizeSigns(text).split('=')
   if (name.trim() !== '' && value.length > 0) {

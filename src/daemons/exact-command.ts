@@ -7,7 +7,7 @@ import { isUtf8 } from 'node:buffer'
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 
-export interface Command {
+export interface ExactCommand {
   readonly words: readonly string[]
   readonly variables: Readonly<NodeJS.ProcessEnv>
 }
@@ -32,14 +32,14 @@ const isShellName = (name: string): boolean => /^[A-Za-z_]\w*$/.test(name)
 const nameOf = (entry: Buffer): Buffer => entry.subarray(0, Math.max(0, entry.indexOf('=')))
 
 /** The words that run a line of shell. dash would keep variables such as `spring.profiles.active` from it. */
-export function shellWords(line: string, variables: Command['variables']): readonly string[] {
+export function shellWords(line: string, variables: ExactCommand['variables']): readonly string[] {
   return Object.keys(variables).every(isShellName) || !existsSync('/bin/bash')
     ? ['/bin/sh', '-c', line]
     : ['/bin/bash', '--posix', '--norc', '-O', 'xpg_echo', '-c', line]
 }
 
 /** Returns what to give to `spawn`. `steps` are run by a shell that then becomes the command. */
-export function exactCommand(command: Command, steps: readonly string[] = []): Command {
+export function exactCommand(command: ExactCommand, steps: readonly string[] = []): ExactCommand {
   const entries = lostEntries(command.variables)
   const words = originalWords(command.words)
   const hasLostWords = words.some((word) => !isUtf8(word))
@@ -65,7 +65,7 @@ class Script {
   readonly steps: string[]
   #names = 0
 
-  constructor(variables: Command['variables'], steps: readonly string[]) {
+  constructor(variables: ExactCommand['variables'], steps: readonly string[]) {
     this.variables = new Map(Object.entries(variables))
     this.steps = [...steps]
   }
@@ -136,7 +136,7 @@ function canEnvExpand(): boolean {
 let unreadable: readonly Buffer[] | undefined
 
 /** The inherited entries that Node has altered or left out, unless a setting has replaced them. */
-function lostEntries(variables: Command['variables']): readonly Buffer[] {
+function lostEntries(variables: ExactCommand['variables']): readonly Buffer[] {
   // Node cannot look up a name that is a number, or is not UTF-8.
   const isHidden = (name: Buffer): boolean => !isUtf8(name) || /^\d+$/.test(name.toString())
   unreadable ??= readOwn('environ').filter((entry) => !isUtf8(entry) || isHidden(nameOf(entry)))

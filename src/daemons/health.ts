@@ -31,7 +31,7 @@ interface WatchOptions {
 const realTime = { pause, steadyMs: steadyNow }
 
 /** The health of one program, over all its restarts and reloads. */
-export class Health {
+export class DaemonHealth {
   readonly #startMs: number | undefined
   readonly #time: typeof realTime
   #startedInMs: number | undefined

@@ -28,7 +28,7 @@ import { Overview } from './overview/overview.js'
 const Change = onDemand(async () => (await import('./changes/change.js')).Change)
 const Timeline = onDemand(async () => (await import('./timeline/timeline.js')).Timeline)
 const Batch = onDemand(async () => (await import('./batch/batch.js')).Batch)
-const Standing = onDemand(async () => (await import('./standing/standing.js')).Standing)
+const Standing = onDemand(async () => (await import('./standing/standing.js')).StandingApprovals)
 const Switch = onDemand(async () => (await import('./standing/switch.js')).Switch)
 const Flags = onDemand(async () => (await import('./flags/flags.js')).Flags)
 const Flag = onDemand(async () => (await import('./flags/flag.js')).Flag)

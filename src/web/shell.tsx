@@ -1,7 +1,7 @@
 import type { ComponentChildren, RefObject } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { addressOf } from './addresses.js'
-import { forgetLog, useLog, type Alarm } from './audit-log/watched-log.js'
+import { forgetLog, useLog, type LogContradiction } from './audit-log/watched-log.js'
 import { useExamplePeople } from './example/example-people.js'
 import { Find } from './find/find.js'
 import { useScrollPosition } from './scroll-position.js'
@@ -136,7 +136,7 @@ function LogAlarm() {
 
 const question = 'Dismiss the alarm? This deletes the evidence from this browser, so save it first.'
 
-function whatOf({ kind, before, seen }: Alarm): string {
+function whatOf({ kind, before, seen }: LogContradiction): string {
   switch (kind) {
     case 'other-root':
       return `Two different logs of ${seen.size} events were signed.`

@@ -1,14 +1,14 @@
 /** A minimal observable store. A component rerenders when the part that it selects changes. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 
-export interface State<T> {
+export interface PageState<T> {
   readonly get: () => T
   readonly set: (next: T) => void
   /** A hook, so it can be called only inside a component. */
   readonly use: <S>(select: (value: T) => S) => S
 }
 
-export function createState<T>(first: T): State<T> {
+export function createState<T>(first: T): PageState<T> {
   let value = first
   const listeners = new Set<() => void>()
   return {

@@ -5,16 +5,16 @@
  */
 import { membersOf } from '../base/unknown-json.js'
 import type { IncidentSummary } from '../domain/queries/index.js'
-import type { ChangeRow, OtherNode, StatusView } from '../server/api/status-port/index.js'
+import type { ListedChangeRow, OtherNode, HttpStatusView } from '../server/api/status-port/index.js'
 import { addressOf } from './addresses.js'
 import { createState } from './state.js'
 
-export type { ChangeRow, IncidentSummary, OtherNode, StatusView }
+export type { ListedChangeRow, IncidentSummary, OtherNode, HttpStatusView }
 
 interface NodeState {
-  readonly status: StatusView
+  readonly status: HttpStatusView
   /** The latest changes, newest first. */
-  readonly changes: readonly ChangeRow[]
+  readonly changes: readonly ListedChangeRow[]
   /** The latest incidents, newest first. */
   readonly incidents: readonly IncidentSummary[]
   /** The progress that the other nodes report. Nodes that do not answer are absent. */
@@ -29,7 +29,7 @@ interface NodeState {
   readonly snapshotVersion: number
 }
 
-export interface Live {
+export interface LiveState {
   readonly connection: 'waiting' | 'live' | 'lost'
   /** The Unix time in ms at which the connection was lost, or null while it is live. */
   readonly lostSince: number | null
@@ -40,8 +40,8 @@ export interface Live {
 }
 
 interface Update {
-  readonly parts: Partial<StatusView & Pick<NodeState, 'incidents' | 'others' | 'hidden'>>
-  readonly changes: readonly ChangeRow[]
+  readonly parts: Partial<HttpStatusView & Pick<NodeState, 'incidents' | 'others' | 'hidden'>>
+  readonly changes: readonly ListedChangeRow[]
   readonly revision: number
   /** Set if some paths are restricted. Their changes are never included in `changes`. */
   readonly mayOmit?: true
@@ -53,14 +53,14 @@ const reconnectAfterMs = 2000
 const latestKept = 30
 const rowsKept = 2000
 
-const live = createState<Live>({
+const live = createState<LiveState>({
   connection: 'waiting',
   lostSince: null,
   trouble: null,
   nodeState: null,
 })
 /** The latest row of each change, to update lists that were fetched earlier. */
-const rows = new Map<string, ChangeRow>()
+const rows = new Map<string, ListedChangeRow>()
 let hidings = 0
 let lastEventMs = performance.now()
 
@@ -73,7 +73,7 @@ export const currentLive = live.get
 export const useHidings = (): number => useLive(() => hidings)
 
 /** Returns the newer of a fetched row and its latest live update. */
-export function latestOf(row: ChangeRow): ChangeRow {
+export function latestOf(row: ListedChangeRow): ListedChangeRow {
   const kept = rows.get(row.changeId)
   return kept !== undefined && kept.updatedIndex >= row.updatedIndex ? kept : row
 }
@@ -167,12 +167,15 @@ function afterUpdate(
   }
 }
 
-function merged(before: readonly ChangeRow[], latest: readonly ChangeRow[]): readonly ChangeRow[] {
+function merged(
+  before: readonly ListedChangeRow[],
+  latest: readonly ListedChangeRow[],
+): readonly ListedChangeRow[] {
   const byId = new Map([...before, ...latest].map((row) => [row.changeId, row]))
   return [...byId.values()].sort((a, b) => b.openedIndex - a.openedIndex).slice(0, latestKept)
 }
 
-function remember(changes: readonly ChangeRow[]): void {
+function remember(changes: readonly ListedChangeRow[]): void {
   for (const row of changes) {
     rows.delete(row.changeId)
     rows.set(row.changeId, row)
@@ -191,7 +194,7 @@ function show(nodeState: NodeState): void {
   markLive({ ...live.get(), trouble: null, nodeState })
 }
 
-function markLive(next: Live): void {
+function markLive(next: LiveState): void {
   lastEventMs = performance.now()
   live.set({ ...next, connection: 'live', lostSince: null })
 }

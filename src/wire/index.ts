@@ -47,7 +47,7 @@ export {
   configMethods,
   previewDiff,
   previewWithoutDiff,
-  signalsMethods,
+  metricsMethods,
   type ReportRequest,
 } from './api/methods.js'
 export { callsInBatchMax, isStreamed, streamedBytesMax } from './api/calls.js'

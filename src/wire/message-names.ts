@@ -50,5 +50,5 @@ export type SampleOutcome = PostSamplesResponse['outcomes'][number]
 
 export type SignalStatusView = SignalStatus
 export type SourceStatusView = SourceStatus
-/** A comparison of units (instances of a service) with and without a staged change. */
+/** A comparison of replicas (instances of a service) with and without a staged change. */
 export type UnitsComparisonView = UnitsComparison

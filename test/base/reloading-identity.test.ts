@@ -2,7 +2,11 @@
 import { rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { ReloadingIdentity, identityProblem, type Identity } from '../../src/base/certificates.js'
+import {
+  ReloadingIdentity,
+  identityProblem,
+  type CertificateIdentity,
+} from '../../src/base/certificates.js'
 import { authorityOf, identityOf } from './certificate-pairs.js'
 
 const nowMs = Date.now()
@@ -18,7 +22,7 @@ await t.test('what can be used, and what is wrong with the rest', async (t) => {
   const ended = await identityOf(ours, nowMs, { days: -1 })
   const other = await identityOf(ours, nowMs, { id: 'node-2' })
   const endedCa = await authorityOf(nowMs - 10_000, 0)
-  const cases: readonly (readonly [string, Identity, RegExp | null])[] = [
+  const cases: readonly (readonly [string, CertificateIdentity, RegExp | null])[] = [
     ['a renewed one', next, null],
     ['of the second of two CAs of one name', { ...ofComing, ca: both }, null],
     ['of the first of them', { ...first, ca: both }, null],
@@ -47,9 +51,9 @@ await t.test('new files are taken together, bad ones are refused with one line',
     certificate: path.join(folder, 'certificate.pem'),
     key: path.join(folder, 'certificate.key.pem'),
   }
-  const put = async (identity: Partial<Identity>): Promise<void> => {
+  const put = async (identity: Partial<CertificateIdentity>): Promise<void> => {
     for (const [part, text] of Object.entries(identity)) {
-      await writeFile(files[part as keyof Identity], text)
+      await writeFile(files[part as keyof CertificateIdentity], text)
     }
   }
   const lines: string[] = []

@@ -1,4 +1,4 @@
-/** Adds services to an example cluster, and plays their units: it signs their trials, and says whether they are ready. */
+/** Adds services to an example cluster, and plays their replicas: it signs their trials, and says whether they are ready. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { trialName, type CheckOutcome } from '../../src/core/approval/index.js'

@@ -1,6 +1,6 @@
 /** The patience with a program, on a clock that moves one second with each check. */
 import t from 'tap'
-import { Health } from '../../src/daemons/health.js'
+import { DaemonHealth } from '../../src/daemons/health.js'
 
 function program() {
   let nowMs = 0
@@ -8,7 +8,7 @@ function program() {
     nowMs += ms
     return Promise.resolve()
   }
-  const health = new Health(undefined, { pause: pass, steadyMs: () => nowMs })
+  const health = new DaemonHealth(undefined, { pause: pass, steadyMs: () => nowMs })
   const unready: (string | null)[] = []
   function setUnready(failure: string | null): void {
     if (failure !== (unready.at(-1) ?? null)) unready.push(failure)

@@ -1,5 +1,5 @@
 /** Answers to "is it live?", for tests of how they are shown. */
-import type { Adoption, KnownUnit, Straggler } from '../../src/domain/rollouts/index.js'
+import type { Adoption, KnownReplica, Straggler } from '../../src/domain/rollouts/index.js'
 
 export const since = Date.UTC(2026, 2, 4, 9, 12)
 
@@ -7,7 +7,7 @@ export function straggler(unit: string, state: Straggler['state'], why?: string)
   return { unit, person: 'shop', state, revision: 1, since, ...(why !== undefined && { why }) }
 }
 
-/** Returns the adoption of `units` reached units, of which all but the stragglers have applied the change. */
+/** Returns the adoption of `units` reached replicas, of which all but the stragglers have applied the change. */
 export function adoption(
   units: number,
   stragglers: readonly Straggler[] = [],
@@ -30,13 +30,13 @@ export function adoption(
   }
 }
 
-/** A healthy unit that reports with the reporter's key. */
-export function knownUnit(
+/** A healthy replica that reports with the reporter's key. */
+export function knownReplica(
   unit: string,
   read: string,
   revision: number,
-  more: Partial<KnownUnit> = {},
-): KnownUnit {
+  more: Partial<KnownReplica> = {},
+): KnownReplica {
   const times = { startedAt: 1, revisionSince: 1, heardAt: 1 }
   const { person = 'reporter' } = more
   return {

@@ -1,4 +1,4 @@
-import { View } from '../../src/daemons/edge/view.js'
+import { EdgeView } from '../../src/daemons/edge/view.js'
 import { commit } from '../../src/base/version.js'
 import { pathsShownMax, type ChangeOutline } from '../../src/domain/queries/changes/change-view.js'
 import { CountersignError } from '../../src/base/errors.js'
@@ -131,7 +131,7 @@ export class FakeNode implements NodePort {
     get: () => undefined,
     list: () => [],
     revision: () => this.raft.appliedIndex,
-    filterFor: (person: string | null) => new View([]).filterFor(person),
+    filterFor: (person: string | null) => new EdgeView([]).filterFor(person),
     clusterId: () => this.clusterId,
   }
   raft: RaftStatus = leaderRaft

@@ -3,7 +3,7 @@
  * what a node does with its next commands.
  */
 import type { ReceiptOptions } from '../../src/server/node/ports/reading.js'
-import type { Audience } from '../../src/domain/queries/values/watch.js'
+import type { WatchAudience } from '../../src/domain/queries/values/watch.js'
 import type { Command, CommandResult } from '../../src/core/state-machine/index.js'
 import { prefixesIn } from '../../src/base/prefixes.js'
 import { CountersignError } from '../../src/base/errors.js'
@@ -26,7 +26,7 @@ import { StateMachineHarness, type HarnessOptions } from './state-machine/harnes
 
 interface Watcher {
   readonly prefixes: readonly string[]
-  readonly reader: Audience | undefined
+  readonly reader: WatchAudience | undefined
   readonly next: (batch: WatchBatch) => void
   delivered: number
   isLive: boolean

@@ -1,15 +1,15 @@
 import type { Sample } from '../../src/domain/incidents/index.js'
-import type { SignalFacts, SignalsPort } from '../../src/server/node/ports/index.js'
+import type { MetricFacts, MetricsPort } from '../../src/server/node/ports/index.js'
 
-interface FakeSignal {
+interface FakeMetric {
   readonly name: string
   readonly samples: readonly Sample[]
   readonly badSince?: number
 }
 
-/** Signals with one source each, which are bad above 0.5. */
-export function fakeSignals(signals: readonly FakeSignal[]): SignalsPort {
-  const factsOf = ({ name, samples, badSince }: FakeSignal): SignalFacts => ({
+/** Metrics with one source each, which are bad above 0.5. */
+export function fakeMetrics(metrics: readonly FakeMetric[]): MetricsPort {
+  const factsOf = ({ name, samples, badSince }: FakeMetric): MetricFacts => ({
     name,
     unit: '1/s',
     direction: 'up',
@@ -32,9 +32,9 @@ export function fakeSignals(signals: readonly FakeSignal[]): SignalsPort {
     ],
   })
   return {
-    list: () => signals.map(factsOf),
+    list: () => metrics.map(factsOf),
     samplesOf: (name, _source, from, to) =>
-      (signals.find((one) => one.name === name)?.samples ?? []).filter(
+      (metrics.find((one) => one.name === name)?.samples ?? []).filter(
         ({ at }) => from <= at && at <= to,
       ),
     roundsOf: () => [],

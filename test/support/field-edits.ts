@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
-import { listLeafFields, isList, type Check } from '../../src/core/approval/forms/shape.js'
+import { listLeafFields, isList, type FormCheck } from '../../src/core/approval/forms/shape.js'
 import { isObject } from '../../src/base/unknown-json.js'
 import { sha256Hex, type Json } from '../../src/core/signing/index.js'
 import './property-seed.js'
@@ -20,7 +20,7 @@ export interface FieldEdit<Document> {
 type JsonPath = readonly (string | number)[]
 
 export interface Editing<Document> {
-  readonly form: Check
+  readonly form: FormCheck
   readonly examples: readonly Document[]
   /** Fields that are not edited, including their members, each with the reason. */
   readonly withoutEffect: Readonly<Record<string, string>>
@@ -142,7 +142,7 @@ export function replaced(value: unknown, [step, ...rest]: JsonPath, other: unkno
 }
 
 /** Returns the values of an enum, taken from its check's error message. */
-function wordsOf(check: Check): readonly string[] {
+function wordsOf(check: FormCheck): readonly string[] {
   return /must be one of (.*)$/.exec(check(null, '')?.message ?? '')?.[1]?.split(', ') ?? []
 }
 

@@ -4,7 +4,7 @@ import { atOnce } from '../../src/base/steps.js'
 import { distanceText } from '../../src/base/time-text.js'
 import { cellFacts } from '../../src/domain/services/index.js'
 import { plainText } from '../../src/domain/wording/index.js'
-import type { KnownUnit } from '../../src/domain/rollouts/index.js'
+import type { KnownReplica } from '../../src/domain/rollouts/index.js'
 import type { ConfigReads } from '../../src/server/node/ports/index.js'
 import type {
   FleetInput,
@@ -13,13 +13,13 @@ import type {
   ServiceList,
 } from '../../src/domain/queries/index.js'
 import type { Json } from '../../src/core/signing/index.js'
-import { knownUnit } from './adoptions.js'
+import { knownReplica } from './adoptions.js'
 import { json, person, policy, rule } from './state-machine/harness.js'
 import { RoutineScene, routineHarness } from './state-machine/routine-scene.js'
 
 /** The paths of `set` are under `/prod/`, where changes can be rolled back. */
 export class FleetScene extends RoutineScene {
-  units: KnownUnit[] = []
+  units: KnownReplica[] = []
   isComplete = true
   reads: ConfigReads
 
@@ -58,9 +58,9 @@ export class FleetScene extends RoutineScene {
     )
   }
 
-  /** Adds a unit of the shop, which stays at the present revision. */
-  start(name: string, more: Partial<KnownUnit> = {}): void {
-    this.units.push(knownUnit(name, '/prod/shop/', this.harness.index, more))
+  /** Adds a replica of the shop, which stays at the present revision. */
+  start(name: string, more: Partial<KnownReplica> = {}): void {
+    this.units.push(knownReplica(name, '/prod/shop/', this.harness.index, more))
   }
 
   list(): ServiceList {

@@ -22,7 +22,7 @@ import {
   sign,
   type SignedMessage,
 } from '../../src/client/api/index.js'
-import { ClusterNode } from '../../src/server/node/cluster-node.js'
+import { ServingNode } from '../../src/server/node/cluster-node.js'
 import type { AuditKeys } from '../../src/server/node/membership/identity.js'
 import type { Clock } from '../../src/server/node/ports/index.js'
 import { recoverNode } from '../../src/server/node/recovery/recover-node.js'
@@ -95,7 +95,7 @@ export class InProcessCluster {
   readonly people: Readonly<Record<PersonId, Signer>>
   readonly clock: Clock
   readonly network = new MemoryNetwork()
-  readonly running = new Map<string, ClusterNode>()
+  readonly running = new Map<string, ServingNode>()
   /** The latest state machine of each node that was ever started. */
   readonly machines = new Map<string, Machine>()
   readonly failures = new Map<string, unknown>()
@@ -147,7 +147,7 @@ export class InProcessCluster {
     for (const id of this.ids) await this.start(id)
   }
 
-  async start(id: string): Promise<ClusterNode> {
+  async start(id: string): Promise<ServingNode> {
     const disk = this.disk(id)
     const { genesis, clusterId } = this
     const snapshotStore = await disk.snapshots.open()
@@ -171,7 +171,7 @@ export class InProcessCluster {
     const ticks = { tickMs: 5, heartbeatTicks: 5, electionTicksMin: 20, electionTicksMax: 40 }
     const nodeKey = this.#nodeKeys.get(id)
     if (nodeKey === undefined) throw new Error(`${id} was not founded`)
-    const node = new ClusterNode({
+    const node = new ServingNode({
       identity: { nodeId: id, clusterId, incarnation: '00'.repeat(16) },
       version: 'test',
       assess: (subject) => Promise.resolve(assess(subject, analysesWith([]), 'test')),
@@ -266,15 +266,15 @@ export class InProcessCluster {
     for (const id of [...this.running.keys()]) await this.kill(id)
   }
 
-  node(id: string): ClusterNode {
+  node(id: string): ServingNode {
     const node = this.running.get(id)
     if (node === undefined) throw new Error(`${id} does not run`)
     return node
   }
 
   /** Waits for a ready leader that all running nodes follow, apart from `except`. */
-  async leader(except?: string): Promise<ClusterNode> {
-    let found: ClusterNode | undefined
+  async leader(except?: string): Promise<ServingNode> {
+    let found: ServingNode | undefined
     await until(() => {
       const nodes = [...this.running]
         .filter(([id, node]) => id !== except && this.#takesPart(id, node))
@@ -288,7 +288,7 @@ export class InProcessCluster {
   }
 
   /** Checks that a node is a member and not isolated. */
-  #takesPart(id: string, node: ClusterNode): boolean {
+  #takesPart(id: string, node: ServingNode): boolean {
     const { raft, removed } = node.status()
     const isMember = membersOf(raft.configuration).includes(id)
     return isMember && !removed && !this.network.isIsolated(id)
@@ -340,7 +340,7 @@ export class InProcessCluster {
   }
 
   /** Signs an approval of the change as this node shows it. */
-  async approve(person: PersonId, changeId: string, node: ClusterNode): Promise<SignedMessage> {
+  async approve(person: PersonId, changeId: string, node: ServingNode): Promise<SignedMessage> {
     const signer = this.people[person]
     const { value: change } = await node.read('linearizable', (reads) =>
       reads.change(changeId, person),

@@ -1,13 +1,13 @@
-/** Two detectors and one node's survey on a real state machine. The test scripts what the units report. */
-import type { Rule, UnitProblemKind } from '../../src/core/approval/index.js'
+/** Two detectors and one node's survey on a real state machine. The test scripts what the replicas report. */
+import type { Rule, ReplicaProblemKind } from '../../src/core/approval/index.js'
 import { atOnce } from '../../src/base/steps.js'
-import type { KnownUnit } from '../../src/domain/rollouts/index.js'
+import type { KnownReplica } from '../../src/domain/rollouts/index.js'
 import type { AppliedListener, Statement } from '../../src/server/node/ports/index.js'
-import { UnitResponder } from '../../src/server/node/replicas/unit-responder.js'
+import { ReplicaResponder } from '../../src/server/node/replicas/unit-responder.js'
 import type { IncidentView } from '../../src/domain/queries/index.js'
 import { IncidentSurvey } from '../../src/server/api/replicas/incidents/incident-survey.js'
-import { noUnits, type Fleet } from '../../src/server/api/replicas/index.js'
-import { listed, unit } from '../domain/rollouts/fleet.js'
+import { noReplicas, type Fleet } from '../../src/server/api/replicas/index.js'
+import { listed, replica } from '../domain/rollouts/fleet.js'
 import { ManualClock, startMs } from './manual-clock.js'
 import { authorityHarness, glass, Scene } from './state-machine/authority-stories.js'
 import { hour, minute, rule, second, signerOf } from './state-machine/harness.js'
@@ -16,10 +16,10 @@ import { reported } from './state-machine/tallies.js'
 /** The detectors only watch, so that the test decides what is rolled back, and when. */
 export class IncidentScene extends Scene {
   readonly clock = new ManualClock()
-  readonly units = new Map<string, KnownUnit>()
+  readonly units = new Map<string, KnownReplica>()
   readonly fleet: Fleet
   readonly survey: IncidentSurvey
-  readonly #responders: UnitResponder[] = []
+  readonly #responders: ReplicaResponder[] = []
   readonly #sent: Statement[] = []
 
   constructor(level = 16) {
@@ -33,7 +33,7 @@ export class IncidentScene extends Scene {
     clock.skewMs = harness.now - startMs
     this.run('a', 'b', 'c')
     this.fleet = {
-      ...noUnits,
+      ...noReplicas,
       units: () =>
         listed(
           [...this.units.values()].map((one) =>
@@ -53,7 +53,7 @@ export class IncidentScene extends Scene {
       return applied
     }
     for (const n of [1, 2]) {
-      const responder = new UnitResponder({
+      const responder = new ReplicaResponder({
         nodeId: `node-${n}`,
         key: signerOf(`detector-${n}`),
         mode: 'watch',
@@ -83,7 +83,7 @@ export class IncidentScene extends Scene {
     return this.clock.wallMs()
   }
 
-  /** Makes a change that all units have run well for half a minute. */
+  /** Makes a change that all replicas have run well for half a minute. */
   async finished(values: Parameters<Scene['set']>[0] = { pool: 2 }): Promise<string> {
     const changeId = this.set(values)
     this.run(...this.units.keys())
@@ -91,14 +91,14 @@ export class IncidentScene extends Scene {
     return changeId
   }
 
-  /** These units are healthy with the latest values. */
+  /** These replicas are healthy with the latest values. */
   run(...names: string[]): void {
     const { now } = this
     for (const name of names) {
       const startedAt = this.units.get(name)?.startedAt ?? now
       this.units.set(
         name,
-        unit(name, {
+        replica(name, {
           person: 'bob',
           reads: ['/shop/'],
           revision: this.harness.index,
@@ -110,8 +110,12 @@ export class IncidentScene extends Scene {
     }
   }
 
-  /** The unit has a problem with the latest values. It continues the trouble that the unit is in. */
-  fail(name: string, kind: UnitProblemKind = 'failing', fields: Partial<KnownUnit> = {}): void {
+  /** The replica has a problem with the latest values. It continues the trouble that the replica is in. */
+  fail(
+    name: string,
+    kind: ReplicaProblemKind = 'failing',
+    fields: Partial<KnownReplica> = {},
+  ): void {
     const revision = this.harness.index
     const problem = { kind, revision, since: this.now }
     const first = this.units.get(name)?.trouble?.first ?? problem
@@ -127,7 +131,7 @@ export class IncidentScene extends Scene {
     }
     this.units.set(
       name,
-      unit(name, {
+      replica(name, {
         person: 'bob',
         reads: ['/shop/'],
         revision,

@@ -34,8 +34,8 @@ import {
   type AppliedPoint,
   type StateReader,
   type StateStore,
-  type StateWrite,
-  type Step,
+  type StoreWrite,
+  type StoreStep,
 } from '../../src/server/storage/state-store.js'
 
 interface KeptEntry {
@@ -184,9 +184,9 @@ export class MemoryStateDisk {
   readonly records = new Map<string, Uint8Array>()
   readonly derived = new Map<string, Uint8Array>()
   applied: AppliedPoint | null = null
-  steps: Step[] = []
+  steps: StoreStep[] = []
   /** The writes of each step, by its applied index. */
-  readonly changes = new Map<number, readonly StateWrite[]>()
+  readonly changes = new Map<number, readonly StoreWrite[]>()
   settled: number | null = null
   isDistrusted = false
 
@@ -220,7 +220,7 @@ class MemoryStateStore implements StateStore {
     for (const record of records) yield await Promise.resolve(record)
   }
 
-  async *readChanged(after: number): AsyncIterable<StateWrite> {
+  async *readChanged(after: number): AsyncIterable<StoreWrite> {
     const { steps, changes, records } = this.#disk
     const writes = steps.flatMap(({ to }) => (to > after ? (changes.get(to) ?? []) : []))
     const oldest = new Map(writes.toReversed().map(({ key, replaced }) => [key, replaced]))
@@ -262,7 +262,7 @@ class MemoryStateStore implements StateStore {
     this.#disk.isDistrusted = true
   }
 
-  write(writes: readonly StateWrite[], applied: AppliedPoint): Promise<void> {
+  write(writes: readonly StoreWrite[], applied: AppliedPoint): Promise<void> {
     const disk = this.#disk
     if (disk.applied !== null && applied.index > disk.applied.index) {
       disk.steps.push({ from: disk.applied.index, to: applied.index })

@@ -31,19 +31,19 @@ export class ReportingShop {
   }
 
   /** Each of these returns a function that stops the replica. */
-  exec(unit: string, variable: string, ...options: readonly string[]): () => Promise<void> {
+  exec(replica: string, variable: string, ...options: readonly string[]): () => Promise<void> {
     const words = ['exec', prefix, '--service=shop', ...options]
-    return this.#start(unit, variable, words, ['--', 'sh', '-c', 'read line'])
+    return this.#start(replica, variable, words, ['--', 'sh', '-c', 'read line'])
   }
 
   async agent(
-    unit: string,
+    replica: string,
     variable: string,
     ...options: readonly string[]
   ): Promise<() => Promise<void>> {
-    const plan = { service: 'shop', files: [{ from: prefix, to: `${unit}.env` }] }
-    await writeFile(path.join(this.#directory, `${unit}.json`), JSON.stringify(plan))
-    return this.#start(unit, variable, ['agent', `${unit}.json`, ...options])
+    const plan = { service: 'shop', files: [{ from: prefix, to: `${replica}.env` }] }
+    await writeFile(path.join(this.#directory, `${replica}.json`), JSON.stringify(plan))
+    return this.#start(replica, variable, ['agent', `${replica}.json`, ...options])
   }
 
   async library(unit: string, artifact?: string): Promise<() => Promise<void>> {
@@ -61,12 +61,12 @@ export class ReportingShop {
   }
 
   #start(
-    unit: string,
+    replica: string,
     variable: string,
     words: readonly string[],
     program: readonly string[] = [],
   ): () => Promise<void> {
-    const shared = ['--as=alice', '--timeout=2m', `--replica=${unit}`]
+    const shared = ['--as=alice', '--timeout=2m', `--replica=${replica}`]
     const own = { COUNTERSIGN_DIR: this.#directory, COUNTERSIGN_ARTIFACT: variable }
     const child = spawn(process.execPath, [programPath, ...words, ...shared, ...program], {
       cwd: this.#directory,

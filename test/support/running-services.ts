@@ -1,4 +1,4 @@
-/** A real cluster with joined services in two environments, and their units. The manual's screenshot shows it too. */
+/** A real cluster with joined services in two environments, and their replicas. The manual's screenshot shows it too. */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { foundCluster } from '../../cluster/demos/day/team.js'
@@ -37,15 +37,15 @@ const searchFile = (replicas: number): string =>
 export class RunningServices {
   readonly harness: ProcessCluster
   readonly url: string
-  /** A unit in this map fails its health check with that message. */
+  /** A replica in this map fails its health check with that message. */
   readonly faults = new Map<string, string>()
-  /** A unit fails its health check while one of its settings has the value that this map gives for its name. */
+  /** A replica fails its health check while one of its settings has the value that this map gives for its name. */
   readonly broken = new Map<string, string>()
-  /** While it has any, a unit logs in with its `DB_PASSWORD` at each health check, and fails unless that is among them. */
+  /** While it has any, a replica logs in with its `DB_PASSWORD` at each health check, and fails unless that is among them. */
   readonly acceptedPasswords = new Set<string>()
-  /** The password with which each unit has tried that last. */
+  /** The password with which each replica has tried that last. */
   readonly usedPasswords = new Map<string, string>()
-  readonly #units: Awaited<ReturnType<typeof openConfig>>[] = []
+  readonly #replicas: Awaited<ReturnType<typeof openConfig>>[] = []
 
   private constructor(harness: ProcessCluster) {
     this.harness = harness
@@ -60,11 +60,11 @@ export class RunningServices {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#units.map((unit) => unit.close()))
+    await Promise.all(this.#replicas.map((replica) => replica.close()))
     await this.harness.close()
   }
 
-  /** In the end one unit of shop has refused a change, an image of it waits, search is amid a rollout, and mail is healthy. */
+  /** In the end one replica of shop has refused a change, an image of it waits, search is amid a rollout, and mail is healthy. */
   async fill(): Promise<void> {
     for (const name of Object.keys(folders) as Name[]) await this.#join(name)
     await this.#import('shop-staging', 'env', shopFile('payments.staging.internal', 10))
@@ -130,7 +130,7 @@ export class RunningServices {
     return details
   }
 
-  /** Starts only shop, with three units and a kill switch. All rollbacks are left to people. */
+  /** Starts only shop, with three replicas and a kill switch. All rollbacks are left to people. */
   async startShop(): Promise<void> {
     await this.#join('shop')
     await this.harness.carry('People decide', { '/sys/cluster/automation': 'off' })
@@ -199,7 +199,7 @@ export class RunningServices {
     valueOf = (setting) => new Map(config.list()).get(setting)
     readPassword = () => config.secret('DB_PASSWORD')
     config.on('problem', () => undefined)
-    this.#units.push(config)
+    this.#replicas.push(config)
   }
 
   /** Runs a command as alice, has its change approved, and returns the id. */

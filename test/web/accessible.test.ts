@@ -1,6 +1,6 @@
 /** Every view by axe-core, on a desk and on a phone, in light and in dark. */
 import t from 'tap'
-import type { SignalsPort } from '../../src/server/node/ports/index.js'
+import type { MetricsPort } from '../../src/server/node/ports/index.js'
 import type { SourceFacts } from '../../src/server/node/ports/status.js'
 import { badChange, watchedHarness } from '../support/state-machine/watched-changes.js'
 import { second } from '../support/state-machine/harness.js'
@@ -30,7 +30,7 @@ const source: SourceFacts = {
   problem: null,
   units: null,
 }
-const signals: Partial<SignalsPort> = {
+const metrics: Partial<MetricsPort> = {
   list: () => [
     {
       name: 'errors',
@@ -47,7 +47,7 @@ const signals: Partial<SignalsPort> = {
 }
 
 const status = {
-  signals: signals as SignalsPort,
+  signals: metrics as MetricsPort,
   wallMs: () => harness.machine.logTime + 60 * second,
 }
 

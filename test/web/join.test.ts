@@ -17,7 +17,7 @@ import {
   signTogether,
   splitInvitation,
   type MemberInvitation,
-  type Terms,
+  type InvitationTerms,
 } from '../../src/client/api/invitations/index.js'
 import { makeKeyRequest } from '../../src/tasks/provisioning/index.js'
 import { generateSigner } from '../../src/core/signing/key-file.js'
@@ -40,7 +40,10 @@ await once(tunnel.listen(0, '127.0.0.1'), 'listening')
 t.teardown(() => void tunnel.close())
 const byName = `http://localhost:${(tunnel.address() as net.AddressInfo).port}/`
 
-async function linkOn(page: string, terms: Partial<Terms> & Pick<Terms, 'id'>): Promise<string> {
+async function linkOn(
+  page: string,
+  terms: Partial<InvitationTerms> & Pick<InvitationTerms, 'id'>,
+): Promise<string> {
   const invitation = await signInvitation(
     { nodes, caPins: [], restores: [] },
     {

@@ -103,10 +103,10 @@ await t.test(
     )
     await checkEveryScreen(t, page, 'services-awkward')
 
-    const unit = { unit: title, environment: 'prod', person: 'till', since: 1, why: title }
+    const replica = { unit: title, environment: 'prod', person: 'till', since: 1, why: title }
     const json: ServiceDetail = {
       ...failing,
-      units: [{ ...unit, state: 'failing', runs: undone }],
+      units: [{ ...replica, state: 'failing', runs: undone }],
       unitsTotal: 1800,
       differences: [],
     }

@@ -1,6 +1,6 @@
 /** The requests with and without a change, and what will watch an open one. The test scripts the node's answers. */
 import t from 'tap'
-import type { Forecast, ServiceRequests } from '../../src/domain/rollouts/index.js'
+import type { WatchForecast, ServiceRequests } from '../../src/domain/rollouts/index.js'
 import type { ChangeAnswer } from '../../src/server/api/status-port/index.js'
 import { adoption, since } from '../support/adoptions.js'
 import { faultsOf, picture, resize } from './browser.js'
@@ -62,7 +62,7 @@ await t.test('a figure that moves changes nothing in a review, which can be sign
   let perSecond = 40
   await page.route(new RegExp(`/changes/${changeId}(\\?|$)`), async (route) => {
     const answer = (await (await route.fetch()).json()) as ChangeAnswer
-    const forecast: Forecast = {
+    const forecast: WatchForecast = {
       services: [{ service: 'shop', sees: 'requests', perSecond, noticedMs: 50_000 }],
       servicesTotal: 1,
       hasMetrics: false,

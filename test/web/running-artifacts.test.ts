@@ -19,7 +19,7 @@ await t.test('what runs is beside what is approved, as text, and keeps up', asyn
     await shop.library('shop-2', `<img src=x> ${'long'.repeat(50)}`),
     await shop.library('shop-3'),
   ]
-  for (const unit of ['shop-4', 'shop-5']) await shop.library(unit, pinned('shop:1.5'))
+  for (const replica of ['shop-4', 'shop-5']) await shop.library(replica, pinned('shop:1.5'))
   const { page, complaints } = await visit(
     t,
     `http://${stage.cluster.file.nodes[0]?.status ?? ''}/`,

@@ -1,4 +1,4 @@
-/** The views of services, with three real nodes and units that report through the library. */
+/** The views of services, with three real nodes and replicas that report through the library. */
 import path from 'node:path'
 import type { Locator } from 'playwright-core'
 import t from 'tap'
@@ -81,7 +81,7 @@ await t.test('the warning about a unit leads to the services', async (t) => {
 await t.test('a service is listed as in trouble for as long as it fails', async (t) => {
   await main.getByRole('link', { name: 'In trouble' }).click()
   await rowOf('mail').waitFor({ state: 'detached' })
-  for (const unit of ['mail-1', 'mail-2']) services.faults.set(unit, 'no route')
+  for (const replica of ['mail-1', 'mail-2']) services.faults.set(replica, 'no route')
   await shows(inProduction('mail'), 'failing 2 of 2 replicas')
   t.equal(await main.getByRole('rowheader').first().innerText(), 'mail')
   services.faults.clear()

@@ -43,7 +43,7 @@ const stage = await ProcessCluster.open({
 })
 t.teardown(() => stage.close())
 
-const signal = (name: string, unit: string, query: string, milli: number) => ({
+const metric = (name: string, unit: string, query: string, milli: number) => ({
   name,
   unit,
   direction: 'up',
@@ -58,8 +58,8 @@ t.before(async () => {
   await stage.carry('People decide', { '/sys/cluster/automation': 'off' })
   const rollback = { plan: 'inverse', by: [{ count: 1, group: 'operators' }] }
   await stage.carry('Watch payments', {
-    '/sys/signals/checkout-errors': signal('checkout-errors', '1/s', 'sum(errors)', 500),
-    '/sys/signals/latency': signal('latency', 'ms', 'max(latency)', 200_000),
+    '/sys/signals/checkout-errors': metric('checkout-errors', '1/s', 'sum(errors)', 500),
+    '/sys/signals/latency': metric('latency', 'ms', 'max(latency)', 200_000),
     '/sys/policies/payments': {
       format: 1,
       rules: [{ id: 'watched', paths: ['/prod/payments/**'], bake: { for: '1h' }, rollback }],
@@ -151,7 +151,7 @@ await t.test('notice, question, revision, approval, bad signal, rollback', async
   await chat.until(/Wait longer.* is active/)
   t.match((await stage.client.get(timeout)).value.content, { value: 1900 })
 
-  // No rule watches the signal, so no change is blamed. The timeline still leads to the cause.
+  // No rule watches the metric, so no change is blamed. The timeline still leads to the cause.
   await alice.getByRole('link', { name: 'Overview' }).click()
   await stage.until(
     'a good sample after the activation',

@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { deploymentPath, deploymentValue } from '../../src/domain/deployments/index.js'
-import { fakeSignals } from '../support/fake-signals.js'
+import { fakeMetrics } from '../support/fake-signals.js'
 import { hour, json, minute, second } from '../support/state-machine/harness.js'
 import { resize } from './browser.js'
 import { looksRight } from './lists.js'
@@ -39,7 +39,7 @@ async function night(t: Test, view: string) {
   const samples = Array.from({ length: 540 }, (_, n) => badSince + (n - 400) * 5000)
     .filter((at) => at <= nowMs && (at < badSince - 12 * minute || at > badSince - 9 * minute))
     .map((at, n) => ({ at, value: (at >= badSince ? 5 : 0.2) * (1 + Math.sin(n) / 10) }))
-  const signals = fakeSignals([
+  const signals = fakeMetrics([
     { name: 'checkout-errors', samples, badSince },
     { name: 'latency', samples: [] },
   ])

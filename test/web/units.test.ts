@@ -25,16 +25,16 @@ await t.test('a change and its value show who runs it, as text, and keep up', as
   await page.route(`**/changes/${changeId}/adoption`, (route) => route.fulfill({ json }))
 
   await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
-  const units = page.locator('.units')
-  const status = units.getByRole('status')
+  const replicas = page.locator('.units')
+  const status = replicas.getByRole('status')
   await status.getByText('applied by 2 of 3; shop-7 refused: "<img src=x> a\\u{202e}b"').waitFor()
-  await units.getByRole('rowheader', { name: 'shop-7' }).waitFor()
-  t.equal(await units.locator('img').count(), 0)
+  await replicas.getByRole('rowheader', { name: 'shop-7' }).waitFor()
+  t.equal(await replicas.locator('img').count(), 0)
   t.strictSame(await faultsOf(page), [])
   await picture(page, 'units')
 
   json = adoption(3, [straggler('shop-8', 'pending')])
-  const pending = units.getByRole('row', { name: /shop-8/ })
+  const pending = replicas.getByRole('row', { name: /shop-8/ })
   await pending.waitFor()
   t.equal(await pending.locator('time').count(), 0, 'its time is that of its earlier values')
 

@@ -15,21 +15,21 @@ const narrator = new Narrator((line) => {
   console.log(line)
 }, process.stdout.isTTY)
 
-const unitsPerService = 3
+const replicasPerService = 3
 const deploymentsPerRound = [8, 7, 8, 7]
 /** Stands for the hour of debug logging. */
 const debugTime = '5s'
 
 interface Day {
   readonly harness: ProcessCluster
-  /** The units of each service. Each verifies its values and reports its health. */
+  /** The replicas of each service. Each verifies its values and reports its health. */
   readonly units: Map<string, readonly Config[]>
   acts: number
 }
 
-async function startUnits({ harness: { directory }, units }: Day): Promise<void> {
+async function startReplicas({ harness: { directory }, units }: Day): Promise<void> {
   for (const service of services) {
-    const starting = Array.from({ length: unitsPerService }, (_, n) =>
+    const starting = Array.from({ length: replicasPerService }, (_, n) =>
       openConfig({
         cluster: directory,
         prefix: `/prod/${service}/`,
@@ -110,7 +110,7 @@ async function deploy(day: Day, first: number, count: number): Promise<void> {
   )
 }
 
-async function waitForUnits(
+async function waitForReplicas(
   { harness, units }: Day,
   service: string,
   name: string,
@@ -118,12 +118,12 @@ async function waitForUnits(
 ): Promise<void> {
   const haveIt = (): Promise<boolean> =>
     Promise.resolve(
-      units.get(service)?.every((unit) => new Map(unit.list()).get(name) === value) === true,
+      units.get(service)?.every((replica) => new Map(replica.list()).get(name) === value) === true,
     )
   await harness.until(`${name} in all replicas of ${service}`, haveIt, Boolean)
 }
 
-/** Returns the seconds from the start of the command until the last unit has the value. */
+/** Returns the seconds from the start of the command until the last replica has the value. */
 async function choose(
   day: Day,
   [service, name, value]: readonly [string, string, boolean | number | string],
@@ -132,14 +132,14 @@ async function choose(
   const words = ['propose', `--set=/prod/${service}/${name}=${String(value)}`, ...options]
   narrator.typed(`countersign ${words.join(' ')}`)
   const startedMs = performance.now()
-  const arrival = waitForUnits(day, service, name, value).then(() => performance.now())
+  const arrival = waitForReplicas(day, service, name, value).then(() => performance.now())
   const [arrivedMs] = await Promise.all([arrival, run(day.harness, ...words)])
   return (arrivedMs - startedMs) / 1000
 }
 
 async function replay(day: Day): Promise<void> {
   await setUpTeam(day.harness)
-  await startUnits(day)
+  await startReplicas(day)
 
   narrator.scene('the team decides its routine once')
   await allowRoutine(day)
@@ -163,7 +163,7 @@ async function replay(day: Day): Promise<void> {
   narrator.scene('on call adds replicas at night, and debug logging ends by itself')
   await choose(day, ['shop', 'replicas', 12], '--as=dave')
   await choose(day, ['cart', 'log_level', 'debug'], '--as=erin', `--for=${debugTime}`)
-  await waitForUnits(day, 'cart', 'log_level', 'info')
+  await waitForReplicas(day, 'cart', 'log_level', 'info')
   narrator.report('all replicas of cart log at the level info again')
 
   narrator.scene('the day in sum')
@@ -182,7 +182,7 @@ async function replay(day: Day): Promise<void> {
 }
 
 narrator.scene(
-  `three nodes and ${services.length * unitsPerService} replicas of twelve services start`,
+  `three nodes and ${services.length * replicasPerService} replicas of twelve services start`,
 )
 try {
   await closingAfter(await foundCluster(), async (harness) => {
@@ -190,7 +190,7 @@ try {
     try {
       await replay(day)
     } finally {
-      await Promise.all([...day.units.values()].flat().map((unit) => unit.close()))
+      await Promise.all([...day.units.values()].flat().map((replica) => replica.close()))
     }
   })
 } catch (error) {

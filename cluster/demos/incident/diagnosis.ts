@@ -16,7 +16,7 @@ export async function diagnose(
   for (const [n, { id, client }] of harness.cluster.file.nodes.entries()) {
     const printed = sources[n]?.output().trimEnd().split('\n').slice(-sourceLines) ?? []
     const seen = [
-      ...(await signalsAt(harness, client)),
+      ...(await metricsAt(harness, client)),
       ...printed.filter((line) => line !== '').map((line) => `Prometheus: ${line}`),
       ...harness.cluster.node(id).logTail(logLines).split('\n'),
     ]
@@ -36,7 +36,7 @@ function requestsOf({ failures, goodInARow }: Application): readonly string[] {
   return [`requests: ${failures.length} failed, the last ${goodInARow} succeeded`, ...reasons]
 }
 
-async function signalsAt({ client }: ProcessCluster, address: string): Promise<readonly string[]> {
+async function metricsAt({ client }: ProcessCluster, address: string): Promise<readonly string[]> {
   try {
     const { signals } = await client.signals(address)
     return signals.flatMap(({ name, sources }) =>

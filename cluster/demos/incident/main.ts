@@ -122,7 +122,7 @@ async function waitFor(
 }
 
 /** Waits until every node lists the signal of each service, in a state that passes the test. */
-async function waitForSignals(
+async function waitForMetrics(
   harness: ProcessCluster,
   what: string,
   passes: (state: string) => boolean,
@@ -151,7 +151,7 @@ async function runDemo({ harness, application, addresses, sources }: Demo): Prom
   const isServing = () => Promise.resolve(application.goodInARow >= 40)
   await harness.carry('First settings', { [waitForPayments]: 30_000, '/prod/payments/work_ms': 20 })
   await harness.carry('How the application is watched', governedDocuments())
-  await waitForSignals(harness, 'to apply the set-up', () => true)
+  await waitForMetrics(harness, 'to apply the set-up', () => true)
   const setUpAt = Date.now()
 
   narrator.scene('three services run under load: shop, payments and mail')
@@ -168,7 +168,7 @@ async function runDemo({ harness, application, addresses, sources }: Demo): Prom
   }
   narrator.report(`each node queries its own ${isReal ? 'Prometheus' : 'stand-in for Prometheus'}`)
   application.use(shop, 50)
-  await waitForSignals(harness, 'to have samples', (state) => state === 'fresh')
+  await waitForMetrics(harness, 'to have samples', (state) => state === 'fresh')
   // While the first settings are recent they are a second suspect, and the nodes blame neither of two.
   await waitFor(harness, 'the first settings to age', () =>
     Promise.resolve(Date.now() - setUpAt > recentMs + intervalMs),

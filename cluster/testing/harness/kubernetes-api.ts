@@ -19,7 +19,7 @@ import {
   authorityPem,
   issueNodeCertificate,
   makeAuthority,
-  type Authority,
+  type CertificateAuthority,
 } from '../../../src/tasks/provisioning/index.js'
 import { reservePort } from './ports.js'
 
@@ -67,14 +67,19 @@ export class KubernetesApi {
   readonly directory: string
   /** The PEM certificate of the CA behind the API server's certificates and those of {@link issue}. */
   readonly ca: string
-  readonly #authority: Authority
+  readonly #authority: CertificateAuthority
   readonly #token = randomBytes(24).toString('hex')
   readonly #agent: https.Agent
   readonly #stops: (() => Promise<void>)[] = []
   /** Set once any of the programs has exited. */
   #ended: Error | null = null
 
-  private constructor(directory: string, authority: Authority, ca: string, port: number) {
+  private constructor(
+    directory: string,
+    authority: CertificateAuthority,
+    ca: string,
+    port: number,
+  ) {
     this.url = `https://${host}:${port}`
     this.directory = directory
     this.ca = ca

@@ -16,7 +16,7 @@ import type { Files, OpenFile } from '../../../src/server/storage/files.js'
 import type {
   AppliedPoint,
   StateStore,
-  StateWrite,
+  StoreWrite,
 } from '../../../src/server/storage/state-store.js'
 
 type BufferedOperation =
@@ -314,7 +314,7 @@ function newestIn<Item>(
 const stateBatchesHeldBack = 32
 
 interface StateBatch {
-  readonly writes: readonly StateWrite[]
+  readonly writes: readonly StoreWrite[]
   readonly applied: AppliedPoint
 }
 

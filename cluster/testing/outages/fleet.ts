@@ -24,11 +24,11 @@ export interface FleetOptions {
   readonly directory: string
   readonly prefix: string
   readonly keyFile: string
-  /** The units' heartbeat. A unit that does not answer a customer for 1.5 of these is killed. */
+  /** The replicas' heartbeat. A replica that does not answer a customer for 1.5 of these is killed. */
   readonly everyMs: number
 }
 
-export interface UnitPlan extends FleetOptions {
+export interface ReplicaPlan extends FleetOptions {
   readonly name: string
   readonly host: string
   readonly port: number
@@ -43,14 +43,14 @@ export class Fleet extends MeasuredFleet<string> {
   readonly #stop = new AbortController()
   readonly #agent = new http.Agent({ keepAlive: true })
   readonly #database = databaseServer()
-  /** The good answers in a row of each unit. */
+  /** The good answers in a row of each replica. */
   readonly #good = new Map<string, number>()
   #loops: readonly Promise<void>[] = []
 
   async start(options: FleetOptions): Promise<void> {
     const [host = ''] = loopbackHosts(1)
     await once(this.#database.listen(port, host), 'listening')
-    const plans = Array.from({ length: fleetSize }, (_, n): UnitPlan => {
+    const plans = Array.from({ length: fleetSize }, (_, n): ReplicaPlan => {
       const name = `shop-${n + 1}`
       const cacheDir = path.join(options.directory, 'units', options.prefix, name)
       // The installation of release 2 has missed one host.
@@ -59,7 +59,7 @@ export class Fleet extends MeasuredFleet<string> {
       return { ...options, ...place, name, cacheDir, releases }
     })
     setMaxListeners(0, this.#stop.signal)
-    // A unit in an endless loop cannot notice that this process has gone.
+    // A replica in an endless loop cannot notice that this process has gone.
     process.once('exit', this.#killAll)
     this.#loops = plans.flatMap((plan) => [this.#supervise(plan), this.#use(plan)])
   }
@@ -74,7 +74,7 @@ export class Fleet extends MeasuredFleet<string> {
     this.#database.close()
   }
 
-  /** True if each unit has answered well for two seconds. */
+  /** True if each replica has answered well for two seconds. */
   get isHealthy(): boolean {
     return this.#good.size === fleetSize && this.failing.length === 0
   }
@@ -87,7 +87,7 @@ export class Fleet extends MeasuredFleet<string> {
     for (const child of this.#children.values()) child.kill('SIGKILL')
   }
 
-  async #supervise(plan: UnitPlan): Promise<void> {
+  async #supervise(plan: ReplicaPlan): Promise<void> {
     while (!this.#stop.signal.aborted) {
       const child = fork(path.join(import.meta.dirname, 'unit.js'), [JSON.stringify(plan)])
       this.#children.set(plan.name, child)
@@ -96,13 +96,13 @@ export class Fleet extends MeasuredFleet<string> {
     }
   }
 
-  async #use(plan: UnitPlan): Promise<void> {
+  async #use(plan: ReplicaPlan): Promise<void> {
     const { name, host, port, everyMs } = plan
     const how = { host, port, path: customerUrl, agent: this.#agent, timeout: 1.5 * everyMs }
     while (!this.#stop.signal.aborted) {
       const askedMs = performance.now()
       const child = this.#children.get(name)
-      const answer = await askUnit(how)
+      const answer = await askReplica(how)
       if (answer === 'hangs') child?.kill('SIGKILL')
       this.#good.set(name, answer === 200 ? (this.#good.get(name) ?? 0) + 1 : 0)
       if (answer !== 200) this.noteHarm(name, askedMs, performance.now() + askEveryMs)
@@ -116,7 +116,7 @@ export class Fleet extends MeasuredFleet<string> {
 }
 
 /** Returns the status, unless it is 200 and `isRight` refuses the body. */
-export function askUnit(
+export function askReplica(
   how: http.RequestOptions,
   isRight: (body: string) => boolean = () => true,
 ): Promise<number | 'down' | 'hangs' | 'wrong'> {

@@ -21,8 +21,8 @@ export abstract class MeasuredFleet<Unit> {
     this.#span = { fromMs: Infinity, toMs: -Infinity }
   }
 
-  protected noteHarm(unit: Unit, fromMs: number, toMs: number): void {
-    this.#harmed.add(unit)
+  protected noteHarm(replica: Unit, fromMs: number, toMs: number): void {
+    this.#harmed.add(replica)
     this.#span = { fromMs: Math.min(this.#span.fromMs, fromMs), toMs }
   }
 }

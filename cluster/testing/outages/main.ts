@@ -1,5 +1,5 @@
 /**
- * `npm run outages`: replays public outages on three nodes and twenty units of a shop, with stages and without,
+ * `npm run outages`: replays public outages on three nodes and twenty replicas of a shop, with stages and without,
  * and then rollouts on fleets of unmodified programs, with harmful changes and with accidents
  * (docs/internals/accuracy.md#replayed-outages).
  *
@@ -110,7 +110,7 @@ async function withFleet<T>(
 async function replayChosen(replay: Replay, how: string): Promise<readonly Replayed[]> {
   const results: Replayed[] = []
   for (const outage of chosen) {
-    // A unit that is cut off undoes all changes of its last two heartbeats, so the previous one must be older.
+    // A replica that is cut off undoes all changes of its last two heartbeats, so the previous one must be older.
     await delay(3 * everyMs)
     const result = await replay.outage(outage.changes)
     console.log(

@@ -27,7 +27,7 @@ const noticedBy: Readonly<Record<string, string>> = {
 }
 
 export interface Replayed extends Harm {
-  /** What the units reported, if the nodes rolled the change back. Null if they did not. */
+  /** What the replicas reported, if the nodes rolled the change back. Null if they did not. */
   readonly noticed: string | null
 }
 
@@ -96,7 +96,7 @@ export class Replay {
   }
 
   async #recovery(changeId: string): Promise<void> {
-    // The fleet comes last: it must be healthy after the units have the old values again.
+    // The fleet comes last: it must be healthy after the replicas have the old values again.
     const hasRecovered = async () => (await this.#isLive(changeId)) && this.#fleet.isHealthy
     await this.#until('the fleet to recover', hasRecovered).catch(async (cause: unknown) => {
       const { value } = await this.#harness.client.adoption({ changeIds: [changeId] })

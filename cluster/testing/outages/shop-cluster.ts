@@ -12,7 +12,7 @@ export const prefixes = {
   requests: '/prod/requests/',
 } as const
 
-/** Twenty units that start together can keep a small machine from the nodes for a while. */
+/** Twenty replicas that start together can keep a small machine from the nodes for a while. */
 const deadlineMs = 120_000
 
 const watched = {

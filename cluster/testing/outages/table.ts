@@ -7,7 +7,7 @@ import { programFleetSize } from './programs/program-fleet.js'
 import type { StoryResult } from './programs/replay-story.js'
 import type { Replayed } from './replay.js'
 
-/** True if the nodes rolled the change back before it harmed more than a tenth of the units. */
+/** True if the nodes rolled the change back before it harmed more than a tenth of the replicas. */
 export function isContained({ noticed, units }: Replayed, size = fleetSize): boolean {
   return noticed !== null && units <= size / 10
 }

@@ -1,15 +1,15 @@
-/** One process of the shop. It uses the library as any service would, and its argument is a {@link UnitPlan} as JSON. */
+/** One process of the shop. It uses the library as any service would, and its argument is a {@link ReplicaPlan} as JSON. */
 import { once } from 'node:events'
 import http from 'node:http'
 import { splitAddress } from '../../../src/base/address.js'
 import { openConfig, type Config } from '../../../src/client/library/index.js'
 import { readClusterDirectory } from '../../../src/client/api/index.js'
 import { FaultProxy } from '../harness/fault-proxy.js'
-import type { UnitPlan } from './fleet.js'
+import type { ReplicaPlan } from './fleet.js'
 import { goodSettings, Shop, type Settings } from './shop.js'
 
-const plan = JSON.parse(process.argv[2] ?? '') as UnitPlan
-// The unit must not outlive the fleet.
+const plan = JSON.parse(process.argv[2] ?? '') as ReplicaPlan
+// The replica must not outlive the fleet.
 process.once('disconnect', () => process.exit())
 
 const { nodes, caNow: ca, genesisBytes: genesis } = await readClusterDirectory(plan.directory)
@@ -57,6 +57,6 @@ config.on('change', () => {
 const server = http.createServer((request, response) => {
   void shop.answer(request.url ?? '/').then((status) => response.writeHead(status).end())
 })
-// The port opens first, so that the supervisor also finds a unit that hangs on its first values.
+// The port opens first, so that the supervisor also finds a replica that hangs on its first values.
 await once(server.listen(plan.port, plan.host), 'listening')
 shop.load(settingsIn(config))

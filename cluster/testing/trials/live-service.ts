@@ -1,4 +1,4 @@
-/** An invited service with one unit, which runs its program and tries proposals, set up as docs/guides/trials.md says. */
+/** An invited service with one replica, which runs its program and tries proposals, set up as docs/guides/trials.md says. */
 import { cp, mkdtemp, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Outcome, ProcessCluster } from '../harness/process-cluster.js'
@@ -37,7 +37,7 @@ export class LiveService {
     this.machine = new Machine(this.#root, this.#setup.startsAsRoot ?? false)
   }
 
-  /** Returns once the unit reports that it is healthy with the first values. */
+  /** Returns once the replica reports that it is healthy with the first values. */
   async start(): Promise<void> {
     await this.machine.boot()
     await this.#install()

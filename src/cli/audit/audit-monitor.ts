@@ -12,7 +12,7 @@ import {
   followOnce,
   logAddress,
   LogClient,
-  type Round,
+  type FollowRound,
 } from '../../tasks/verify-log/index.js'
 import { progressLine } from './progress.js'
 import type { OpenSession } from '../command-module.js'
@@ -86,7 +86,7 @@ async function monitor(
       return access.token?.(url)
     }
     const client = new LogClient({ url, signal, wait, access: { ...access, token } })
-    const checkOnce = (): Promise<Round> =>
+    const checkOnce = (): Promise<FollowRound> =>
       followOnce({
         client,
         mirror,
@@ -113,7 +113,7 @@ async function monitor(
 /** Ends only when interrupted, or on an error that a retry cannot fix. */
 async function checkRepeatedly(
   output: Output,
-  checkOnce: () => Promise<Round>,
+  checkOnce: () => Promise<FollowRound>,
   everyMs: number,
   signal: AbortSignal,
 ): Promise<void> {
@@ -151,7 +151,7 @@ function printStarted(output: Output, url: string, { directory, held: stored }: 
   ])
 }
 
-function printRound(output: Output, { from, checkpoint }: Round): void {
+function printRound(output: Output, { from, checkpoint }: FollowRound): void {
   const { origin, size, root } = checkpoint
   const facts = { origin, from: String(from), size: String(size), root: toHex(root) }
   if (from === size) {

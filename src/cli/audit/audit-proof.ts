@@ -14,7 +14,7 @@ import {
   mirroredLog,
   openMirror,
   proveState,
-  type Mirror,
+  type AuditMirror,
 } from '../../tasks/verify-log/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
@@ -65,7 +65,7 @@ Compare that root with a checkpoint that you have.
 
 async function proveStateAt(
   session: Session,
-  mirror: Mirror,
+  mirror: AuditMirror,
   { state: path = '', index: indexText, genesis, out, size }: Options,
 ): Promise<void> {
   const { output, environment, resolve } = session
@@ -99,7 +99,7 @@ async function proveStateAt(
 
 async function proveEntry(
   { output, environment, resolve }: Session,
-  mirror: Mirror,
+  mirror: AuditMirror,
   indexText: string,
   options: Options,
 ): Promise<void> {
@@ -132,7 +132,7 @@ async function proveEntry(
 
 async function proveGrowth(
   { output }: Session,
-  mirror: Mirror,
+  mirror: AuditMirror,
   { consistency = [], size, out }: Options,
 ): Promise<void> {
   const [firstText = '', secondText, ...more] = consistency
@@ -156,7 +156,7 @@ async function proveGrowth(
 
 /** Sizes and indices are uint64, which JSON numbers cannot hold, so they are strings. */
 function inclusionJson(
-  { checkpoint }: Mirror,
+  { checkpoint }: AuditMirror,
   { index, size, root, leafHash, path }: InclusionProof,
 ) {
   return {
@@ -169,7 +169,7 @@ function inclusionJson(
   }
 }
 
-function inclusionLines({ checkpoint }: Mirror, { index, size, root, path }: InclusionProof) {
+function inclusionLines({ checkpoint }: AuditMirror, { index, size, root, path }: InclusionProof) {
   return [
     `entry ${index} of ${size} of ${escapeLine(shortOrigin(checkpoint.origin))}`,
     `  root at ${size}  ${toBase64(root)}`,
@@ -177,7 +177,7 @@ function inclusionLines({ checkpoint }: Mirror, { index, size, root, path }: Inc
   ]
 }
 
-function consistencyJson({ checkpoint }: Mirror, proof: ConsistencyProof) {
+function consistencyJson({ checkpoint }: AuditMirror, proof: ConsistencyProof) {
   return {
     origin: checkpoint.origin,
     first: String(proof.first),
@@ -188,7 +188,7 @@ function consistencyJson({ checkpoint }: Mirror, proof: ConsistencyProof) {
   }
 }
 
-function sizeIn({ checkpoint }: Mirror, text: string, option: string): bigint {
+function sizeIn({ checkpoint }: AuditMirror, text: string, option: string): bigint {
   const size = parseNumber(text, option)
   if (size <= checkpoint.size) return size
   throw badInput(`The mirror has ${checkpoint.size} entries, not ${text}.`)

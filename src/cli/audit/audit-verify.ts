@@ -3,11 +3,11 @@ import {
   checkProof,
   leafHash,
   parseProofFile,
-  type Finding,
+  type ProofFinding,
   type ProofFile,
   type ProofReport,
   type TrustPolicy,
-  type Verdict,
+  type ProofVerdict,
 } from '../../core/audit/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
@@ -205,7 +205,7 @@ function printReport(
   {
     verdict,
     findings,
-  }: { readonly verdict: Verdict; readonly findings: readonly Finding<string>[] },
+  }: { readonly verdict: ProofVerdict; readonly findings: readonly ProofFinding<string>[] },
   result: object,
   lines: () => readonly string[],
 ): void {
@@ -222,7 +222,7 @@ function proofLines({ findings, cosignatures }: ProofReport): readonly string[] 
   return [...findings.map(findingLine), ...cosignatures.map(cosignatureLine)]
 }
 
-const failureCodes: Readonly<Record<Exclude<Verdict, 'valid'>, ErrorCode>> = {
+const failureCodes: Readonly<Record<Exclude<ProofVerdict, 'valid'>, ErrorCode>> = {
   invalid: 'PROOF_INVALID',
   undecided: 'PROOF_UNDECIDED',
 }

@@ -30,9 +30,9 @@ import {
   proofReveals,
   totalsOf,
   unendedText,
-  type Evidence,
+  type CheckedEvidence,
   type EvidenceCheck,
-  type EvidenceSource,
+  type ProofSource,
   type ScopeTexts,
 } from '../../tasks/evidence/index.js'
 import { asJson } from '../../core/signing/index.js'
@@ -82,7 +82,7 @@ export async function exportEvidence(
 async function sourceOf(
   session: Session,
   place: string | undefined,
-): Promise<{ readonly source: EvidenceSource; readonly isPrivate: boolean }> {
+): Promise<{ readonly source: ProofSource; readonly isPrivate: boolean }> {
   const { genesis, nodes } = await session.cluster()
   const address = place ?? (await newestLogUrl(session))
   const urls = nodes.map(({ status }) => `http://${status}/tlog`).filter((url) => url !== address)
@@ -97,7 +97,7 @@ async function sourceOf(
   const isPrivate =
     redactions.length > 0 ||
     (restrictions.length > 0 && (place !== undefined || (await isLogClosed(session, address))))
-  const source: EvidenceSource = {
+  const source: ProofSource = {
     signed: log.signed,
     genesis: asJson(genesis),
     restrictions: () => Promise.resolve(restrictions),
@@ -194,7 +194,7 @@ function report(
   )
 }
 
-function factsOf(evidence: Evidence) {
+function factsOf(evidence: CheckedEvidence) {
   const { scope, origin, first, size, root, signedAt, rows } = evidence
   return {
     ...scope,

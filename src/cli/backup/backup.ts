@@ -20,7 +20,7 @@ import {
   type CopiedLog,
   dialNode,
   type BackupTarget,
-  type NodeAccess,
+  type BackupAccess,
 } from '../../tasks/backups/index.js'
 import { backupAgeMsMax, type BackupReport } from '../../wire/index.js'
 import { reportBackup } from './backup-report.js'
@@ -166,7 +166,7 @@ interface CopyPlan {
   readonly log: TrustedLog
 }
 
-function nodeAccess(session: Session, cluster: NodeAccess['cluster']): NodeAccess {
+function nodeAccess(session: Session, cluster: BackupAccess['cluster']): BackupAccess {
   return {
     cluster,
     addresses: session.options.address ?? [],

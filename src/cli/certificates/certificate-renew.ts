@@ -21,7 +21,7 @@ import {
   subjectAltNames,
   trusts,
   useOf,
-  type Authority,
+  type CertificateAuthority,
   type CertificateFiles,
   type Use,
   type Validity,
@@ -122,7 +122,7 @@ function stepsFor(place: CertificateFiles, use: Use | null): readonly string[] {
 }
 
 function validityOf(
-  authority: Authority,
+  authority: CertificateAuthority,
   days: string | undefined,
   { environment, output }: Session,
 ): Validity {
@@ -220,7 +220,7 @@ interface RenewedCertificate {
 }
 
 async function issue(
-  authority: Authority,
+  authority: CertificateAuthority,
   { node, kept }: CertificateFiles,
   names: readonly string[],
   validity: Validity,
@@ -263,7 +263,7 @@ function fingerprintOf({ certificate }: RenewedCertificate): { readonly fingerpr
  */
 async function refuseOtherCa(
   session: Session,
-  authority: Authority,
+  authority: CertificateAuthority,
   keyFile: string,
 ): Promise<void> {
   const { ca } = await session.cluster()

@@ -23,11 +23,11 @@ import {
   readTyped,
   withFlagWords,
   type ChangeRequest,
-  type Deployment,
+  type RequestedDeployment,
   type TypedWord,
 } from '../../client/changes/index.js'
 import {
-  Fields,
+  DocumentFields,
   inFormat,
   isDataFile,
   isRawMap,
@@ -379,7 +379,7 @@ function rollbackOf({ rollback, rollbackFor }: ChangeOptions): Pick<ChangeReques
 async function deploymentOf(
   { deploy, range, artifact }: ChangeOptions,
   session: Session,
-): Promise<Deployment | undefined> {
+): Promise<RequestedDeployment | undefined> {
   if (deploy === undefined && range === undefined && artifact === undefined) return undefined
   if (deploy === undefined || range === undefined) {
     throw usage(
@@ -430,18 +430,18 @@ function changeDocument(written: RawValue): Json {
 }
 
 export function decodeChange(document: Json, nowMs: number): ChangeRequest {
-  const fields = new Fields(document, '')
+  const fields = new DocumentFields(document, '')
   const ops: ProposedOp[] = []
   if (fields.has('set')) {
-    const set = new Fields(fields.any('set'), 'set')
+    const set = new DocumentFields(fields.any('set'), 'set')
     for (const path of set.names()) {
       ops.push({ action: 'put', path, value: documentAt(path, set.any(path) ?? null) })
     }
   }
   if (fields.has('sealed')) {
-    const sealed = new Fields(fields.any('sealed'), 'sealed')
+    const sealed = new DocumentFields(fields.any('sealed'), 'sealed')
     for (const path of sealed.names()) {
-      const inner = new Fields(sealed.any(path), `sealed.${path}`)
+      const inner = new DocumentFields(sealed.any(path), `sealed.${path}`)
       const content = {
         ciphertext: inner.text('ciphertext'),
         keyReference: inner.text('keyReference'),
@@ -482,7 +482,7 @@ function assertsOf(value: Json | undefined): ChangeRequest['asserts'] {
       return { path }
     })
   }
-  const fields = new Fields(value, 'asserts')
+  const fields = new DocumentFields(value, 'asserts')
   return fields.names().map((path) => ({ path, modRevision: fields.whole(path) }))
 }
 
@@ -494,7 +494,7 @@ function rollbackIn(value: Json | undefined): Pick<ChangeRequest, 'rollback'> {
 
 function provenanceOf(value: Json | undefined): Pick<ChangeRequest, 'provenance'> {
   if (value === undefined) return {}
-  const fields = new Fields(value, 'provenance')
+  const fields = new DocumentFields(value, 'provenance')
   const provenance = fields.givenTexts(['model', 'promptDigest', 'tool'])
   fields.end()
   return { provenance }

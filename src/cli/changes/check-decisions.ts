@@ -5,7 +5,7 @@ import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
 import { plainWords } from '../../domain/wording/index.js'
 import { changesAtOnce, previewMessage, type OpenChange } from '../../client/changes/index.js'
-import type { DecisionWord } from '../present/review.js'
+import type { ReviewWord } from '../present/review.js'
 import { escapeLine } from '../terminal-text.js'
 import { explainClosed } from './outcome.js'
 import { type Decider, isSkipped, compose } from './decider.js'
@@ -80,7 +80,7 @@ async function checkOne(
   return error.code === 'NOT_OPEN' ? explainClosed(word, found, error) : error
 }
 
-function commandOf(word: DecisionWord): string {
+function commandOf(word: ReviewWord): string {
   if (word === 'waive') return 'stage resume'
   return word === 'pause' || word === 'resume' ? `stage ${word}` : word
 }

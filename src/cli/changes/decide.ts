@@ -32,7 +32,7 @@ import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
 import { createLog } from '../output.js'
 import { decisionSheet } from '../present/change-sheet.js'
-import { decisionQuestion, codeLines, commentLines, type DecisionWord } from '../present/review.js'
+import { decisionQuestion, codeLines, commentLines, type ReviewWord } from '../present/review.js'
 import { recapLines } from '../present/recap.js'
 import { gistOf } from '../present/risk.js'
 import { signingLines } from '../present/signing.js'
@@ -44,7 +44,7 @@ import { timeText } from '../../base/time-text.js'
 import { keepsRunningText } from '../../domain/deployments/words/index.js'
 import { renewalCommand } from '../../domain/wording/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
-import { selectNamed, selectWaiting, type Selection, type Selector } from './selection.js'
+import { selectNamed, selectWaiting, type ChangeSelection, type Selector } from './selection.js'
 import { checkCodes, codeOption } from './short-codes.js'
 import { insteadOfRollbackLines } from './switch-back.js'
 import {
@@ -52,7 +52,7 @@ import {
   refuseRollback,
   reportDecisions,
   reportSubmitted,
-  type Outcome,
+  type PrintedOutcome,
 } from './outcome.js'
 import { thenWait, waitOption, type Awaited, type WaitOptions } from './wait.js'
 import { type Decider, isSkipped, type MessageInput, compose } from './decider.js'
@@ -66,12 +66,12 @@ export interface DecideOptions extends WaitOptions {
   readonly code?: readonly string[]
 }
 
-const commentOptions: Readonly<Partial<Record<DecisionWord, readonly [string, string]>>> = {
+const commentOptions: Readonly<Partial<Record<ReviewWord, readonly [string, string]>>> = {
   approve: ['--comment <text>', 'a comment, stored with the approval'],
   reject: ['--reason <text>', 'why you reject it (required)'],
 }
 
-const remarks: Readonly<Partial<Record<DecisionWord, string>>> = {
+const remarks: Readonly<Partial<Record<ReviewWord, string>>> = {
   ratify: `
 An emergency change takes effect with fewer approvals. Others must ratify it within the time that its rule sets,
 or it is rolled back. \`countersign status\` lists the emergencies that wait.`,
@@ -88,7 +88,7 @@ without them. That needs the same people as an approval of the change.`,
 }
 
 export function define(command: Command, open: OpenSession): void {
-  const word = command.name() as DecisionWord
+  const word = command.name() as ReviewWord
   const [flag, meaning] = commentOptions[word] ?? [
     '--comment <text>',
     'a comment, stored with your decision',
@@ -112,7 +112,7 @@ export function define(command: Command, open: OpenSession): void {
 
 export async function decide(
   session: Session,
-  asked: DecisionWord,
+  asked: ReviewWord,
   texts: readonly string[],
   options: DecideOptions,
 ): Promise<readonly Awaited[]> {
@@ -177,7 +177,7 @@ export async function decide(
   if (isDrill) for (const { opened } of agreed) refuseProductionChange(opened.body)
   if (asks) await checkParts(decider, agreed)
 
-  const outcomes: Outcome[] = []
+  const outcomes: PrintedOutcome[] = []
   const active: OpenChange[] = []
   for (const found of agreed) {
     if (isSkipped(decider, found)) {
@@ -214,7 +214,10 @@ export async function decide(
 }
 
 /** With `--yes`, no question has named the trial, and the review may have scrolled away. */
-function repeatTrialWarnings({ output, dirOption }: Session, outcomes: readonly Outcome[]): void {
+function repeatTrialWarnings(
+  { output, dirOption }: Session,
+  outcomes: readonly PrintedOutcome[],
+): void {
   for (const { found } of outcomes) {
     const warning = trialWarning(shownTrials(found.change))
     if (warning === undefined) continue
@@ -230,7 +233,7 @@ function closedText({ change }: OpenChange): string {
 }
 
 function commonMeaning(
-  word: DecisionWord,
+  word: ReviewWord,
   changes: readonly OpenChange[],
 ): ReturnType<typeof meaningOf> {
   const [first = word, other] = new Set(changes.map(({ change }) => meaningOf(word, change)))
@@ -308,7 +311,7 @@ function rejectionText({ rules, explanation }: ChangeView, person: string): stri
 
 async function commentOf(
   session: Session,
-  word: DecisionWord,
+  word: ReviewWord,
   options: DecideOptions,
 ): Promise<string | undefined> {
   const given = options.reason ?? options.comment
@@ -329,7 +332,7 @@ async function commentOf(
 /** Asks again if a change was modified before the user answered. */
 async function confirmUnchanged(
   decider: Decider,
-  { changes: read, isGathered }: Selection,
+  { changes: read, isGathered }: ChangeSelection,
   signatory: Signatory,
 ): Promise<readonly OpenChange[]> {
   const { session, word } = decider

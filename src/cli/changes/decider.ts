@@ -11,13 +11,13 @@ import {
 } from '../../client/api/index.js'
 import type { AsyncSigner } from '../../core/signing/index.js'
 import type { Author, OpenChange } from '../../client/changes/index.js'
-import type { DecisionWord } from '../present/review.js'
+import type { ReviewWord } from '../present/review.js'
 import type { Session } from '../session.js'
 
 export interface Decider {
   readonly session: Session
   readonly client: CountersignClient
-  readonly word: DecisionWord
+  readonly word: ReviewWord
   readonly author: Author
   readonly signer: AsyncSigner
   /** True if several changes are named for approval. One that colleagues have made active is then no failure. */
@@ -39,7 +39,7 @@ export type MessageInput = Omit<DecisionInput, 'decision'>
 
 /** Returns the message of a decision, and the call of the client that takes it. */
 export function compose(
-  word: DecisionWord,
+  word: ReviewWord,
   input: MessageInput,
 ): readonly [Composed<{ readonly keyId: string }>, 'decide' | 'stage' | ActionInput['action']] {
   switch (word) {

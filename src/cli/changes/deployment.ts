@@ -14,7 +14,7 @@ import {
 } from '../../domain/risk/models/index.js'
 import type { CliEnvironment } from '../environment.js'
 import { badInput, usage } from '../../base/failures.js'
-import type { Deployment } from '../../client/changes/index.js'
+import type { RequestedDeployment } from '../../client/changes/index.js'
 import { withoutCredentials } from '../../base/address.js'
 
 interface DeploymentOptions {
@@ -28,7 +28,7 @@ interface DeploymentOptions {
 export async function readDeployment(
   { folder, range, artifactFile }: DeploymentOptions,
   variables: CliEnvironment['variables'],
-): Promise<Deployment> {
+): Promise<RequestedDeployment> {
   const [first = '', second = '', ...more] = range.split('..')
   // Refuse `A...B`, which means something else to git. No commit name begins with a dot.
   if (first === '' || second === '' || second.startsWith('.') || more.length > 0) {

@@ -1,4 +1,4 @@
-/** Stays with a person who has rolled back until the first unit has tried the old values, which may have stopped working. */
+/** Stays with a person who has rolled back until the first replica has tried the old values, which may have stopped working. */
 import { pause } from '../../base/backoff.js'
 import { adoptionIfKnown } from '../../client/changes/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
@@ -10,7 +10,7 @@ const waitMsMax = 45_000
 
 export async function afterFirstVerdict(session: Session, first: Adoption): Promise<Adoption> {
   const { output, environment } = session
-  // A unit in the library shows new values before their verdict. The next one takes them only if that was good.
+  // A replica in the library shows new values before their verdict. The next one takes them only if that was good.
   const isOpen = ({ applied, states, nextSteps }: Adoption): boolean =>
     (states.pending ?? 0) > 0 && applied <= first.applied + 1 && nextSteps === undefined
   // A script goes on at once, and has --wait for this.

@@ -1,13 +1,16 @@
 /** A promotion leaves nothing out unless its author says so: with `--leave-out`, or in answer to a question. */
 import { badInput, cancelled } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { leftOutTexts, type LeftOut } from '../../client/changes/index.js'
+import { leftOutTexts, type LeftOutWrite } from '../../client/changes/index.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 
 const optionsMax = 5
 
-export async function confirmLeftOut(session: Session, leftOut: readonly LeftOut[]): Promise<void> {
+export async function confirmLeftOut(
+  session: Session,
+  leftOut: readonly LeftOutWrite[],
+): Promise<void> {
   if (leftOut.length === 0) return
   const places = leftOut.map(
     ({ changeId, source, path }) =>

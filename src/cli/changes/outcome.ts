@@ -22,7 +22,7 @@ import type { ChangeView } from '../../domain/queries/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import { failureJson } from '../output.js'
 import { staleText } from '../present/change-sheet.js'
-import type { DecisionWord } from '../present/review.js'
+import type { ReviewWord } from '../present/review.js'
 import { rolloutLines } from '../present/rollout.js'
 import {
   explanationLines,
@@ -135,7 +135,7 @@ async function changeAfter(
   return read?.value
 }
 
-export interface Outcome {
+export interface PrintedOutcome {
   readonly found: OpenChange
   readonly result: SubmitResult | CountersignError
 }
@@ -150,8 +150,8 @@ interface Circumstances {
 /** If any decision failed, throws with the code of the first failure. */
 export function reportDecisions(
   { output }: Session,
-  word: DecisionWord,
-  outcomes: readonly Outcome[],
+  word: ReviewWord,
+  outcomes: readonly PrintedOutcome[],
   { skipped, active = [], all }: Circumstances,
 ): void {
   output.note(
@@ -224,7 +224,7 @@ function nameOf({ change }: OpenChange): string {
   return `${shortId(change.changeId)} "${escapeLine(change.title)}"`
 }
 
-function outcomeJson({ found, result }: Outcome): object {
+function outcomeJson({ found, result }: PrintedOutcome): object {
   return result instanceof CountersignError
     ? { changeId: found.change.changeId, error: failureJson(result) }
     : {
@@ -244,7 +244,7 @@ const conflictCodes: ReadonlySet<ErrorCode> = new Set([
 
 /** Explains a refused decision. `reread` reads the change again, so that the error can say what happened to it. */
 export async function explainRefused(
-  word: DecisionWord,
+  word: ReviewWord,
   thrown: unknown,
   shown: OpenChange,
   reread: () => Promise<OpenChange>,
@@ -266,7 +266,7 @@ export async function explainRefused(
 
 /** Adds advice to a NOT_OPEN error, in `details.next`. The message is recorded in the log, so it must not change. */
 export function explainClosed(
-  word: DecisionWord,
+  word: ReviewWord,
   found: OpenChange,
   error: CountersignError,
 ): CountersignError {
@@ -295,7 +295,7 @@ export function explainClosed(
   })
 }
 
-function nextStep(found: OpenChange, word: DecisionWord): string {
+function nextStep(found: OpenChange, word: ReviewWord): string {
   const { state, activatedIndex } = found.change
   if (activatedIndex === undefined || state === 'ROLLED_BACK') {
     return `${staleText(found) ?? ''} ${proposeAgainText(found.change)}`.trim()

@@ -11,7 +11,7 @@ import {
   keptTexts,
   planPromotion,
   withPromotion,
-  type Candidate,
+  type PromotionCandidate,
   type ChangeRequest,
   type WhyKept,
 } from '../../client/changes/index.js'
@@ -74,8 +74,8 @@ const rowsMax = 20
 /** How much of a value's age counts is for the nodes to say, once the change is proposed. */
 async function sourceLines(
   session: Session,
-  taken: readonly Candidate[],
-  all: readonly Candidate[],
+  taken: readonly PromotionCandidate[],
+  all: readonly PromotionCandidate[],
 ): Promise<string[]> {
   const client = await session.client()
   const length = (ms: Ms): string => lengthText(Math.floor(Math.max(0, ms) / 1000)) || '0s'

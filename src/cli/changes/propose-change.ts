@@ -32,7 +32,7 @@ import {
   adoptionIfKnown,
 } from '../../client/changes/index.js'
 import { createLog, type Output } from '../output.js'
-import { contentLine, type Content } from '../present/content.js'
+import { contentLine, type PresentedContent } from '../present/content.js'
 import { namesOf } from '../present/diff.js'
 import {
   decisionQuestion,
@@ -94,7 +94,7 @@ export async function proposeChange(
   return [{ changeId: message.body.changeId, of: 'change' }]
 }
 
-/** It asks only once, so that a script waits for the units only if it says --wait. */
+/** It asks only once, so that a script waits for the replicas only if it says --wait. */
 async function reportProgress(
   session: Session,
   client: CountersignClient,
@@ -328,7 +328,7 @@ function revisedLines(shown?: OpenedRevision, now?: OpenedRevision): string[] {
 /** Longer values are left out of the message. They appear in the diff, which is shown again. */
 const valueColumns = 40
 
-function valuesText(was: Content | undefined, is: Content | undefined): string {
+function valuesText(was: PresentedContent | undefined, is: PresentedContent | undefined): string {
   const values = [was, is].map((each) => (each === undefined ? '(nothing)' : contentLine(each)))
   return values.some((text) => text.length > valueColumns) ? '' : `: ${values.join(' -> ')}`
 }

@@ -20,7 +20,7 @@ import {
   type ChangeRequest,
   type ComposedChange,
 } from '../../client/changes/index.js'
-import { Versions, type Version } from '../../tasks/pipeline-gate/index.js'
+import { GateVersions, type GateVersion } from '../../tasks/pipeline-gate/index.js'
 import {
   readCurrent,
   requestOf,
@@ -74,7 +74,7 @@ export async function proposeLinked(
   const moved = movedTo(prefix, puts)
   await requireLevel(client)
   const { clusterId, person } = await session.author()
-  const versions = new Versions(
+  const versions = new GateVersions(
     {
       client,
       clusterId,
@@ -106,7 +106,7 @@ export async function proposeLinked(
       result(json, () => [`change ${changeId}  ${state}  (proposed before)`])
     }
     const rivals = await versions.rivalsOf(own, openStates)
-    const isOlder = ({ askedIndex }: Version): boolean => askedIndex < own.askedIndex
+    const isOlder = ({ askedIndex }: GateVersion): boolean => askedIndex < own.askedIndex
     const replaced = rivals.filter((one) => isOlder(one) && !goesOn(one))
     output.note((await versions.replace(replaced, changeId)).map(escapeLine))
     // The older one may have taken effect between the two lists.
@@ -138,7 +138,7 @@ export async function proposeLinked(
 
   async function propose(
     ops: readonly Put[],
-    waiting: readonly Version[],
+    waiting: readonly GateVersion[],
     first?: Hex16,
   ): Promise<Hex16> {
     const unused = randomBytes(16).toString('hex')
@@ -183,7 +183,7 @@ export async function proposeLinked(
   ]
 }
 
-function refuseReplaced({ change }: Version): void {
+function refuseReplaced({ change }: GateVersion): void {
   const changeId = replacementOf(change)
   if (changeId === undefined) return
   throw failure(
@@ -281,7 +281,7 @@ function movedTo(given: string, puts: readonly Put[]): readonly Put[] {
   return puts.map((op) => ({ ...op, path: to + op.path.slice(from.length) }))
 }
 
-function writes({ opened }: Version, puts: readonly Put[]): boolean {
+function writes({ opened }: GateVersion, puts: readonly Put[]): boolean {
   const textOf = (ops: readonly ProposedOp[]): string =>
     canonicalText(ops.map((op) => ('value' in op ? [op.value] : [])))
   return opened.missing.length === 0 && textOf(requestOf(opened, false).ops) === textOf(puts)
@@ -309,7 +309,7 @@ async function findWriter(session: Session, puts: readonly Put[]): Promise<Hex16
  */
 async function refuseOlder(
   { environment }: Session,
-  versions: Versions,
+  versions: GateVersions,
   person: string,
   ops: readonly Put[],
 ): Promise<void> {

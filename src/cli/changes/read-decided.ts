@@ -7,7 +7,7 @@ import { withRevokedImages } from '../../tasks/pipeline-gate/revoked-images.js'
 import {
   changesAtOnce,
   readChange,
-  readUnits,
+  readReplicas,
   deliveredDiff,
   verifiedDiff,
   awaitTrials,
@@ -23,7 +23,7 @@ export async function readOne(
   const showsDiff = !session.output.json
   const found = await readChange(session, client, id, { asker: author.person, showsDiff })
   if (word === 'resume' && found.change.waiver !== undefined) {
-    return { ...found, ...(await readUnits(client, found.change)) }
+    return { ...found, ...(await readReplicas(client, found.change)) }
   }
   if (word !== 'rollback' || !showsDiff || found.change.wayBack?.state !== 'open') return found
   const writes = await readRollbackWrites(session, client, found)

@@ -20,7 +20,7 @@ import {
   remainsText,
   requestOfRedaction,
   type ChangeRequest,
-  type Copies,
+  type RedactedCopies,
 } from '../../client/changes/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import {
@@ -183,7 +183,7 @@ async function confirmKept(
   )
 }
 
-function warnOfCopies({ output }: Session, { found, gap }: Copies): void {
+function warnOfCopies({ output }: Session, { found, gap }: RedactedCopies): void {
   for (const copy of found) {
     const id = shortId(copy.changeId)
     output.warn(

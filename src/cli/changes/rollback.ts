@@ -66,7 +66,7 @@ async function rollBack(
   const { output, environment } = session
   const [only] = awaited
   if (only === undefined || options.wait !== undefined || output.json) return awaited
-  // The nodes may be slow during an incident, and only this answer says whether the rollback harms a unit.
+  // The nodes may be slow during an incident, and only this answer says whether the rollback harms a replica.
   const known = await adoptionIfKnown(await session.client(), only.changeId, { mayWait: true })
   if (known?.of !== 'rollback' || known.units === 0) return awaited
   const adoption = await afterFirstVerdict(session, known)

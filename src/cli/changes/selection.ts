@@ -15,7 +15,7 @@ import {
 } from '../../domain/promotions/index.js'
 import { planBatch, type Skipped } from '../../domain/review/index.js'
 import { possibleActions } from '../../domain/changes/index.js'
-import type { DecisionWord } from '../present/review.js'
+import type { ReviewWord } from '../present/review.js'
 import { gistOf } from '../present/risk.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -28,7 +28,7 @@ export interface Selector {
   readonly read: ReadChanges
 }
 
-export interface Selection {
+export interface ChangeSelection {
   /** In the order of signing. */
   readonly changes: readonly OpenChange[]
   /** Set if the person has not named each change. One that closes meanwhile then does not stop the others. */
@@ -40,15 +40,15 @@ export interface Selection {
   readonly notes: readonly string[]
 }
 
-const linkedWords: ReadonlySet<DecisionWord> = new Set(['approve', 'reject', 'revoke', 'withdraw'])
+const linkedWords: ReadonlySet<ReviewWord> = new Set(['approve', 'reject', 'revoke', 'withdraw'])
 
 /** With `codes`, the person has read the changes elsewhere, so a linked one needs its own code. */
 export async function selectNamed(
   { session, person, read }: Selector,
-  word: DecisionWord,
+  word: ReviewWord,
   ids: readonly Hex16[],
   codes: readonly string[],
-): Promise<Selection> {
+): Promise<ChangeSelection> {
   const named = await read(ids)
   const related = linkedWords.has(word) ? await findRelated(session, named, read) : []
   if (related.every(({ claimed }) => claimed.length === 1)) {
@@ -106,7 +106,7 @@ const batchMax = 200
 /** Each is read whole. */
 const explainedMax = 20
 
-export async function selectWaiting({ session, person, read }: Selector): Promise<Selection> {
+export async function selectWaiting({ session, person, read }: Selector): Promise<ChangeSelection> {
   const client = await session.client()
   const { value } = await client.listWaiting({ person, limit: 1000 })
   const waiting = groupLinked(value.changes.filter(({ needs }) => needs === 'approval'))

@@ -5,7 +5,7 @@ import type { OpenSession } from '../command-module.js'
 import {
   findChangeId,
   withPrefetched,
-  readUnits,
+  readReplicas,
   relatedIfKnown,
   type OpenChange,
 } from '../../client/changes/index.js'
@@ -48,8 +48,8 @@ export function define(command: Command, open: OpenSession): void {
       const { changeId } = found.change
       const others = covered.filter((one) => one !== found && !whyStranded(one.change))
       const unproven = claimed.filter((one) => !covered.includes(one))
-      const [units, related] = await Promise.all([
-        readUnits(client, found.change, { local }),
+      const [replicas, related] = await Promise.all([
+        readReplicas(client, found.change, { local }),
         relatedIfKnown(client, { changeId, local }),
       ])
       // The cause is only a remark, so the change is shown without it if need be.
@@ -72,12 +72,12 @@ export function define(command: Command, open: OpenSession): void {
           risk: riskJson(found.change),
           ...definedFields({ rationale: found.reviewed.rationale }),
           ...(since !== undefined && { sinceDecision: plainJson(since) }),
-          ...definedFields({ adoption: units.adoption }),
+          ...definedFields({ adoption: replicas.adoption }),
           revision: found.revision,
         },
         () => [
           ...wholeChangeLines(
-            { ...found, ...units, related, incident: incident?.value },
+            { ...found, ...replicas, related, incident: incident?.value },
             sheet,
             person,
           ),

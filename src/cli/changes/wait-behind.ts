@@ -8,7 +8,7 @@ import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { cancelled, failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import type { Version, Versions } from '../../tasks/pipeline-gate/index.js'
+import type { GateVersion, GateVersions } from '../../tasks/pipeline-gate/index.js'
 import { findSourceFailure } from '../../domain/promotions/index.js'
 import { waitsFor } from '../../domain/changes/index.js'
 import { createLog } from '../output.js'
@@ -17,7 +17,7 @@ import { escapeLine } from '../terminal-text.js'
 import { pauseMs, quietMsMax } from './wait.js'
 
 /** An approved second change whose values stand in staging is not replaced, or frequent builds would starve production. */
-export function goesOn({ change, opened }: Version): boolean {
+export function goesOn({ change, opened }: GateVersion): boolean {
   return (
     change.state === 'APPROVED' &&
     firstOf(opened.body) !== undefined &&
@@ -37,16 +37,16 @@ const usualWaitMs = 3_600_000
 /** Returns both changes, once the older one no longer goes on or the own one is closed. */
 export async function waitBehind(
   session: Session,
-  versions: Versions,
+  versions: GateVersions,
   ids: Queue<Hex16>,
   waitMs = usualWaitMs,
-): Promise<Queue<Version>> {
+): Promise<Queue<GateVersion>> {
   const log = createLog(session)
   const endMs = performance.now() + waitMs
   const ahead = `Change ${shortId(ids.older)} is approved, and goes first.`
   const again = `Run this command again, or change ${shortId(ids.own)} may go stale.`
   // In this order, the own change shows what the older one's activation has done to it.
-  const read = async (): Promise<Queue<Version>> => ({
+  const read = async (): Promise<Queue<GateVersion>> => ({
     older: await versions.read(ids.older),
     own: await versions.read(ids.own),
   })

@@ -1,4 +1,4 @@
-/** `--wait`: follows changes until all reporting units run them, or run the old values again after a rollback. */
+/** `--wait`: follows changes until all reporting replicas run them, or run the old values again after a rollback. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { isOpen, isPrivacy, isRolledOut } from '../../core/approval/index.js'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'
@@ -11,7 +11,7 @@ import type { CountersignClient } from '../../client/api/index.js'
 import { plainWords, stageNumberText } from '../../domain/wording/index.js'
 import { steeringAdvice } from '../../domain/rollbacks/index.js'
 import {
-  isExplainedByUnits,
+  isExplainedByReplicas,
   livenessOf,
   nextStepTexts,
   waitsForText,
@@ -72,7 +72,7 @@ export async function thenWait(
   if (output.json) output.result({ ...postponed, adoptions }, () => [])
 }
 
-/** Waits for the changes in turn, within one time limit. Resolves only if reporting units run all of them. */
+/** Waits for the changes in turn, within one time limit. Resolves only if reporting replicas run all of them. */
 export async function waitFor(
   session: Session,
   awaited: readonly Awaited[],
@@ -103,7 +103,7 @@ interface Context {
   readonly endMs: number
 }
 
-interface Standing {
+interface AwaitedState {
   readonly change: ChangeView
   /** Absent until the change, or the rollback that is awaited, has taken effect. */
   readonly adoption?: Adoption
@@ -113,7 +113,7 @@ interface Standing {
 export const pauseMs = { first: 50, most: 1000 }
 /** Some CI systems kill a job that prints nothing for ten minutes. */
 export const quietMsMax = 5 * 60_000
-/** The nodes record a recovery a moment after the last unit has reported it. */
+/** The nodes record a recovery a moment after the last replica has reported it. */
 const recordingMs = 3000
 
 class Wait {
@@ -152,7 +152,7 @@ class Wait {
   }
 
   /** In an open cluster, a replica that has not joined may still start and report. */
-  async #refuseUnread(standing: Standing): Promise<void> {
+  async #refuseUnread(standing: AwaitedState): Promise<void> {
     const { change, adoption } = standing
     if (adoption?.units !== 0 || this.#hasAskedForReaders) return
     this.#hasAskedForReaders = true
@@ -169,7 +169,7 @@ class Wait {
   }
 
   /** Throws if the change can no longer become what is awaited. */
-  async #read(): Promise<Standing> {
+  async #read(): Promise<AwaitedState> {
     const { client, signal } = this.#context
     const { changeId, of } = this.#awaited
     const { value: change } = await client.getChange(changeId, { signal })
@@ -185,7 +185,7 @@ class Wait {
     return { change }
   }
 
-  #text({ change, adoption }: Standing): string {
+  #text({ change, adoption }: AwaitedState): string {
     if (isOpen(change)) return escapeLine(waitsFor(change))
     if (adoption === undefined) {
       const isAsked = this.#awaited.of === 'rollback' && change.state === 'ACTIVE'
@@ -195,7 +195,9 @@ class Wait {
     const sentence = adoptionSentence(adoption, this.#context.session.environment.wallMs())
     if (rollout === undefined || ['everywhere', 'ended'].includes(rollout.state)) return sentence
     const lack = waitsForText(adoption)
-    const hold = explanation.blocked.find((one) => lack === undefined || !isExplainedByUnits(one))
+    const hold = explanation.blocked.find(
+      (one) => lack === undefined || !isExplainedByReplicas(one),
+    )
     const stage = stageNumberText(rollout)
     const why =
       hold === undefined ? lack && `Waiting: ${lack}` : escapeLine(plainWords(hold.message))
@@ -245,7 +247,7 @@ class Wait {
     }
   }
 
-  #timedOut(standing: Standing): CountersignError {
+  #timedOut(standing: AwaitedState): CountersignError {
     const isRollback = this.#awaited.of === 'rollback'
     const head = isRollback
       ? `The rollback of change ${this.#id} is not finished`
@@ -254,7 +256,7 @@ class Wait {
     return this.#failure('NOT_LIVE', message, this.#nextStep(standing), standing)
   }
 
-  #nextStep({ change, adoption }: Standing): string {
+  #nextStep({ change, adoption }: AwaitedState): string {
     const isRollback = this.#awaited.of === 'rollback'
     const steering = isRollback ? undefined : steeringAdvice(change)
     if (steering !== undefined) {
@@ -293,7 +295,7 @@ class Wait {
     return this.#failure('NOT_ACTIVE', message, `See why: countersign show ${this.#id}`, { change })
   }
 
-  #failure(code: ErrorCode, message: string, next: string, { change, adoption }: Standing) {
+  #failure(code: ErrorCode, message: string, next: string, { change, adoption }: AwaitedState) {
     const { changeId } = change
     const details = { changeId, state: shownState(change), adoption: adoption ?? null, next }
     return new CountersignError(code, message, { details })

@@ -5,7 +5,7 @@ import { adoptionIfKnown } from '../../client/changes/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import type { RunningRollout } from '../../domain/queries/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
-import { isExplainedByUnits, waitsForText } from '../../domain/rollouts/words/index.js'
+import { isExplainedByReplicas, waitsForText } from '../../domain/rollouts/words/index.js'
 import { plainWords } from '../../domain/wording/index.js'
 import { requestLines } from '../present/requests.js'
 import { fact } from '../present/review.js'
@@ -49,7 +49,7 @@ export function stageLines(
   const waitsFor = adoption && waitsForText(adoption)
   return [
     ...holds
-      .filter((hold) => waitsFor === undefined || !isExplainedByUnits(hold))
+      .filter((hold) => waitsFor === undefined || !isExplainedByReplicas(hold))
       .flatMap(({ message }) => fact('on hold', escapeLine(plainWords(message)))),
     ...(waitsFor === undefined ? [] : fact('waiting', waitsFor)),
     ...(adoption === undefined ? [] : requestLines(adoption, style)),

@@ -22,7 +22,7 @@ import { leftKeysIfKnown, leftKeysLines } from '../nodes/end-keys.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { failureJson } from '../output.js'
 import { lagText, promotionText, roleText, verdictLines } from '../present/node-health.js'
-import { badSignalsOf } from '../incidents/bad-signals.js'
+import { badMetricsOf } from '../incidents/bad-signals.js'
 import { ratificationText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
 import { readServicesStatus, servicesLine, troubleJson, troubleLines } from './trouble.js'
@@ -61,7 +61,7 @@ export function define(command: Command, open: OpenSession): void {
     const { nodes = [], genesis } = (await clusterIfThere()) ?? {}
     const names = new Map(nodes.map(({ client, id }) => [client, id]))
     const addresses = answers.filter(({ answer }) => answer).map(({ address }) => address)
-    const badSignals = await badSignalsOf(client, addresses, eachNodeMs)
+    const badSignals = await badMetricsOf(client, addresses, eachNodeMs)
     const mayRaise = known.every(({ featureLevel }) => featureLevel < raiseOffer.to)
     const answering = nodes.filter((node) => addresses.includes(node.client))
     const warning = restrictions?.length

@@ -6,7 +6,7 @@ import { shortId } from '../../base/short-id.js'
 import { findChangeId } from '../../client/changes/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import { Checks, readsChange, type CheckEvent } from '../../daemons/check/index.js'
-import type { Plan } from '../../daemons/file-agent/index.js'
+import type { AgentPlan } from '../../daemons/file-agent/index.js'
 import { whyNotConfined } from '../../daemons/sandbox/index.js'
 import { peekKeyFile } from '../local-files.js'
 import { failureJson } from '../output.js'
@@ -21,7 +21,11 @@ interface Options {
   readonly recheck?: string
 }
 
-export async function runChecks(session: Session, plan: Plan, options: Options): Promise<void> {
+export async function runChecks(
+  session: Session,
+  plan: AgentPlan,
+  options: Options,
+): Promise<void> {
   const { output, environment } = session
   const { check } = plan
   if (check === undefined) {

@@ -10,7 +10,7 @@ import {
   runAgent,
   templatesOf,
   type AgentEvent,
-  type Plan,
+  type AgentPlan,
 } from '../../daemons/file-agent/index.js'
 import { ReleaseInstaller } from '../../daemons/kubernetes/apply/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -28,7 +28,7 @@ import { findMemoryFile } from './service-state.js'
 import { failureText } from './failure-line.js'
 import {
   actAsService,
-  claimUnitName,
+  claimReplicaName,
   findService,
   requireJoinedForTrials,
   type JoinedService,
@@ -50,7 +50,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--once', 'update the files or the release, or check the changes that wait, and exit')
     .option('--no-reload', 'write the files, but do not reload the service')
     .addOption(
-      // A check tries the latest values, and not those of one unit.
+      // A check tries the latest values, and not those of one replica.
       new Option(
         '--check',
         "write nothing: run the plan's trial or check on open changes",
@@ -86,10 +86,12 @@ export function define(command: Command, open: OpenSession): void {
       const scope = joined && [...new Set([...(joined.defaultPrefixes ?? []), ...joined.prefixes])]
       const placed = { ...plan, memory, scope }
       const live = async (): Promise<void> => {
-        const unit = joined && { unit: options.unit ?? (await claimUnitName(session, joined)) }
+        const replica = joined && {
+          unit: options.unit ?? (await claimReplicaName(session, joined)),
+        }
         const opened = await withIdentity(placed, joined)
         const skipsReload = !reload && planned !== undefined
-        await install(session, opened, { ...options, ...unit, skipsReload }, startWithinMs)
+        await install(session, opened, { ...options, ...replica, skipsReload }, startWithinMs)
       }
       if (plan.trial === undefined || (options.once === true && !forTrials)) return live()
       const { programOfPlan, tryAlone, tryBeside } = await import('./trials.js')
@@ -101,22 +103,25 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 /** Checks load a library for certificates, which an agent that installs files does not need. */
-async function runChecks(session: Session, plan: Plan, options: Options): Promise<void> {
+async function runChecks(session: Session, plan: AgentPlan, options: Options): Promise<void> {
   const checks = await import('./agent-check.js')
   await checks.runChecks(session, plan, options)
 }
 
 /** The name goes with the identity, because only the values that are sealed for that name are opened. */
-async function withIdentity(plan: Plan, joined: JoinedService | undefined): Promise<Plan> {
+async function withIdentity(
+  plan: AgentPlan,
+  joined: JoinedService | undefined,
+): Promise<AgentPlan> {
   if (plan.identities !== undefined || joined?.identityFile === undefined) return plan
   return { ...plan, service: joined.id, identities: await readTextFile(joined.identityFile) }
 }
 
-const nodeFileOf = ({ memory }: Plan): string => `${memory}.nodes`
+const nodeFileOf = ({ memory }: AgentPlan): string => `${memory}.nodes`
 
 async function install(
   session: Session,
-  plan: Plan,
+  plan: AgentPlan,
   options: Options & { readonly skipsReload: boolean },
   startWithinMs: number,
 ): Promise<void> {
@@ -129,7 +134,7 @@ async function install(
   const stampKey = hasStamp(plan) ? await openStampKey(plan.memory, warn) : undefined
   const upstreams = await session.upstreams(nodeFileOf(plan))
   const client = await session.client({ proven: true, requireIdentity: true })
-  // Without --unit, the whole service counts as one rollout unit.
+  // Without --unit, the whole service counts as one rollout replica.
   const { reader = { unit: plan.service } } = readerOf({ unit: plan.service, ...options })
   const { readAs } = await session.readAs()
   const { release } = plan
@@ -180,7 +185,7 @@ A plan with trial also tries proposed changes, isolated. See docs/guides/trials.
 With --check it signs pass or fail for each open change whose rule requires the
 check; result.event is checked, unchecked, idle or resuming. See docs/reference/trials.md#checks`
 
-function printEvent(output: Output, plan: Plan, event: AgentEvent): void {
+function printEvent(output: Output, plan: AgentPlan, event: AgentEvent): void {
   if (!('error' in event)) {
     output.result(event, () => linesOf(event, plan).map(escapeLine))
     return
@@ -194,7 +199,10 @@ function printEvent(output: Output, plan: Plan, event: AgentEvent): void {
   if (output.json) output.result({ ...event, error: failureJson(error) }, () => [])
 }
 
-function linesOf(event: Exclude<AgentEvent, { readonly error: unknown }>, plan: Plan): string[] {
+function linesOf(
+  event: Exclude<AgentEvent, { readonly error: unknown }>,
+  plan: AgentPlan,
+): string[] {
   const index = `index ${event.revision}`
   const target = plan.release?.target ?? ''
   switch (event.event) {

@@ -136,7 +136,7 @@ function chooseService(
 const numberedReplicasMax = 1000
 
 /** Returns `shop-HOST`, and `shop-HOST-2` for a second replica on this machine. A restarted one gets the free name again. */
-export async function claimUnitName(session: Session, { id }: JoinedService): Promise<string> {
+export async function claimReplicaName(session: Session, { id }: JoinedService): Promise<string> {
   const { clusterId } = await session.cluster()
   const first = `${id}-${hostname().slice(0, 64)}`
   for (let count = 1; process.platform === 'linux' && count <= numberedReplicasMax; count += 1) {

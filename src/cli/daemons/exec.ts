@@ -15,7 +15,7 @@ import {
   runProgram,
   shellWords,
   usualStopMs,
-  type Ending,
+  type ProgramEnding,
   type RunOptions,
 } from '../../daemons/exec/index.js'
 import { checkPrefixes } from '../../domain/formats/settings/several-prefixes.js'
@@ -35,7 +35,7 @@ import { choosePrefixes, example } from './exec-prefixes.js'
 import { failureText } from './failure-line.js'
 import {
   actAsService,
-  claimUnitName,
+  claimReplicaName,
   findService,
   nodeFileIn,
   requireJoinedForTrials,
@@ -209,7 +209,7 @@ export function define(command: Command, open: OpenSession): void {
       const live = async (): Promise<void> => {
         const usual = joined && {
           service: joined.id,
-          unit: options.unit ?? (await claimUnitName(session, joined)),
+          unit: options.unit ?? (await claimReplicaName(session, joined)),
         }
         environment.runAs('daemon')
         const ending = await runProgram({
@@ -377,7 +377,7 @@ async function readingOf(
 const repeatedSignals = /^SIG(HUP|INT|TERM|KILL|PIPE|ALRM|USR1|USR2)$/
 
 /** Returns the exit code. A shell stops its script at Ctrl-C only if the command dies of the signal, so this one does. */
-function endLike(ending: Ending): number {
+function endLike(ending: ProgramEnding): number {
   if ('code' in ending) return ending.code
   const { signal } = ending
   if (repeatedSignals.test(signal)) {

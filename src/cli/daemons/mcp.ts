@@ -15,7 +15,7 @@ import {
   SeenRevisions,
   serve,
   type Agent,
-  type Wording,
+  type McpWording,
 } from '../../daemons/mcp/index.js'
 import type { Session } from '../session.js'
 import { version } from '../../base/version.js'
@@ -61,7 +61,7 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-export function wordingAt(wallMs: () => number): Wording {
+export function wordingAt(wallMs: () => number): McpWording {
   return {
     terms: termLines,
     rollback: ({ wayBack: rollback, rollout }) =>

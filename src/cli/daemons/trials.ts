@@ -32,7 +32,7 @@ export { programOfExec, programOfPlan } from '../../daemons/trial/index.js'
 interface Trials {
   readonly session: Session
   readonly program: TriedProgram
-  /** Where the unit keeps the nodes that it learns. */
+  /** Where the replica keeps the nodes that it learns. */
   readonly nodeFile: string | undefined
 }
 

@@ -4,7 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import { ignoreFailure } from '../../base/failures.js'
 import { previousOf } from '../../client/changes/index.js'
 import { releasesOf, shortCommit, type DeploymentSource } from '../../domain/deployments/index.js'
-import type { Proposal } from '../../tasks/pipeline-gate/index.js'
+import type { GateProposal } from '../../tasks/pipeline-gate/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import { proseHoldsSecret } from '../../domain/risk/index.js'
 import { reviewLimits } from '../../domain/review/index.js'
@@ -17,7 +17,7 @@ const subjectLengthMax = 100
 /** Returns lines for the reason of a change: the commits since what its target has. */
 export async function commitLines(
   client: CountersignClient,
-  { writes: [write], subject }: Pick<Proposal, 'writes' | 'subject'>,
+  { writes: [write], subject }: Pick<GateProposal, 'writes' | 'subject'>,
   environment: CliEnvironment,
 ): Promise<readonly string[]> {
   if (write === undefined) return []

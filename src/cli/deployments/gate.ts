@@ -20,7 +20,7 @@ import {
   releaseSubject,
   type GateRequest,
   type Manifest,
-  type Subject,
+  type GateSubject,
 } from '../../tasks/pipeline-gate/index.js'
 import { requestedByOption, requestersOf } from '../changes/requesters.js'
 import type { OpenSession } from '../command-module.js'
@@ -46,7 +46,7 @@ import { definedFields } from '../../base/defined-fields.js'
 import { addManifestOptions, loadManifest, refuseWithoutManifest } from './manifest.js'
 import { mistakeIn } from './mistaken-file.js'
 import { escapeLine } from '../terminal-text.js'
-import { Progress } from './progress.js'
+import { DeploymentProgress } from './progress.js'
 import { fallBack, proposeDeployment, type DeploymentRequest } from './propose-deployment.js'
 import { planOption, readArtifactOrPlan } from './read-plan.js'
 import {
@@ -177,7 +177,7 @@ async function passGate(
       person: session.person(),
       signatory: async () => (await session.author()).person,
       signal: stop.signal,
-      progress: new Progress(log, nowMs),
+      progress: new DeploymentProgress(log, nowMs),
       explain: (error) => explain(error).message,
       dial: (address, nodeCertified) =>
         environment.connect({ ...connection, addresses: [address], nodeCertified }),
@@ -209,7 +209,7 @@ See docs/guides/deployments.md and docs/guides/releases.md.`
 
 async function requestOf(
   session: Session,
-  subject: Subject,
+  subject: GateSubject,
   options: Options,
 ): Promise<GateRequest & DeploymentRequest> {
   const { variables } = session.environment
@@ -236,7 +236,7 @@ async function subjectOf(
   session: Session,
   given: Manifest | string,
   options: Options,
-): Promise<Subject> {
+): Promise<GateSubject> {
   const run = ciRunOf(session.environment.variables)
   if (typeof given === 'string') {
     const artifact = await readArtifactOrPlan(session, given, options.plan)
@@ -257,9 +257,9 @@ async function subjectOf(
 async function secondOf(
   session: Session,
   file: string,
-  first: Subject,
+  first: GateSubject,
   options: Options,
-): Promise<Subject | undefined> {
+): Promise<GateSubject | undefined> {
   const { then: target } = options
   if (target === undefined) return undefined
   if (options.manifest)

@@ -22,7 +22,7 @@ const decisionWords: Readonly<Record<DecisionView['decision'], string>> = {
   ratify: 'ratified',
 }
 
-export class Progress {
+export class DeploymentProgress {
   readonly #log: Output
   readonly #nowMs: () => number
   readonly #beganMs: number

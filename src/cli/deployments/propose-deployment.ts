@@ -18,7 +18,7 @@ import {
   composeDeployment,
   hasLostRace,
   sendDeployment,
-  type Proposal,
+  type GateProposal,
 } from '../../tasks/pipeline-gate/index.js'
 import {
   nextRevisionOf,
@@ -58,7 +58,7 @@ export interface DeploymentRequest {
 export async function proposeDeployment(
   { session, client, log }: { session: Session; client: CountersignClient; log: Output },
   { title, ticket, reasons, requesters, open, model }: DeploymentRequest,
-  proposal: Proposal,
+  proposal: GateProposal,
 ): Promise<boolean> {
   const { subject } = proposal
   const author = await ratingAuthor(session)
@@ -120,7 +120,7 @@ export async function proposeDeployment(
 }
 
 /** Nothing opens a sealed value inside a release, so the usual advice would not work. */
-async function throwWithSecretAdvice(thrown: unknown, { writes }: Proposal): Promise<never> {
+async function throwWithSecretAdvice(thrown: unknown, { writes }: GateProposal): Promise<never> {
   const release = writes.find(({ path }) => releaseTargetAt(path) !== null)
   const isSecret = thrown instanceof CountersignError && thrown.code === 'SECRET_NOT_SEALED'
   if (!isSecret || release === undefined) throw thrown
@@ -159,7 +159,7 @@ export async function fallBack(
 /** Approvers get the same in the risk report, which a pipeline does not print. */
 async function applyWarnings(
   client: CountersignClient,
-  { writes }: Proposal,
+  { writes }: GateProposal,
 ): Promise<readonly string[]> {
   const release = writes.find(({ path }) => releaseTargetAt(path) !== null)
   if (release === undefined) return []

@@ -1,8 +1,12 @@
 /** Orders the values of a setting that is an image tag, by the commits that they name. */
 import type { Path } from '../../core/approval/index.js'
 import { ancestorsMark } from '../../base/stored-marks.js'
-import { type Evidence } from '../../domain/deployments/index.js'
-import { ancestorsToSign, compareVersions, type Version } from '../../tasks/pipeline-gate/index.js'
+import { type OrderEvidence } from '../../domain/deployments/index.js'
+import {
+  ancestorsToSign,
+  compareVersions,
+  type GateVersion,
+} from '../../tasks/pipeline-gate/index.js'
 import type { CliEnvironment } from '../environment.js'
 import { cloneOf } from './clone.js'
 import { findCommit } from './commit-list.js'
@@ -19,7 +23,7 @@ export const tagsSearchedMax = 4
 async function findTag(
   puts: readonly Put[],
   environment: CliEnvironment,
-): Promise<{ readonly path: Path; readonly evidence: Evidence } | undefined> {
+): Promise<{ readonly path: Path; readonly evidence: OrderEvidence } | undefined> {
   for (const { path, value } of puts.slice(0, tagsSearchedMax)) {
     const commit = typeof value === 'string' ? await findCommit(value, environment) : undefined
     if (commit === undefined) continue
@@ -41,7 +45,7 @@ export async function ancestorLines(
 
 export async function namesEarlierCommit(
   puts: readonly Put[],
-  other: Version,
+  other: GateVersion,
   environment: CliEnvironment,
 ): Promise<boolean> {
   const tag = await findTag(puts, environment)

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
 import { receiptBytesMax, type ProvenLevel, type Trust } from '../../core/audit/receipt/index.js'
 import { textBytes } from '../../base/text.js'
-import type { Claim, DeploymentApproval } from '../../domain/deployments/index.js'
+import type { DeploymentClaim, DeploymentApproval } from '../../domain/deployments/index.js'
 import {
   digestClaim,
   releaseClaim,
@@ -77,7 +77,7 @@ Works offline, so it cannot know whether the approval was revoked since. Exit co
   13  older than --max-age, or dated more than a minute ahead
   16  the receipt shows that the approval was revoked, or has ended`
 
-async function claimOf(session: Session, text: string, options: Options): Promise<Claim> {
+async function claimOf(session: Session, text: string, options: Options): Promise<DeploymentClaim> {
   const target = readTarget(options.for)
   refuseWithoutManifest(options)
   return options.manifest === true

@@ -1,6 +1,6 @@
 /** Tells the nodes that the courier runs, so that the verdict can say when it is silent or stuck. */
 import { composeReadTokenAsync } from '../../client/api/index.js'
-import type { Author } from '../../tasks/federation/index.js'
+import type { CourierAuthor } from '../../tasks/federation/index.js'
 import { courierAudienceOf, type CourierReport } from '../../wire/index.js'
 import { askEach } from '../nodes/ask-every-node.js'
 import type { Session } from '../session.js'
@@ -8,7 +8,7 @@ import type { Session } from '../session.js'
 /** Throws unless a node has taken it. */
 export async function reportCourier(
   session: Session,
-  author: Omit<Author, 'nowMs'>,
+  author: Omit<CourierAuthor, 'nowMs'>,
   report: CourierReport,
 ): Promise<void> {
   const { clusterId } = await session.cluster()

@@ -14,14 +14,14 @@ import { escapeLine } from '../terminal-text.js'
 import {
   explainRest,
   findOutdated,
-  Memory,
+  CourierMemory,
   readFollowed,
   survey,
   takeStep,
   withoutOldHistory,
-  type Author,
+  type CourierAuthor,
   type Followed,
-  type Route,
+  type FederationRoute,
   type Surveyed,
 } from '../../tasks/federation/index.js'
 import { reportCourier } from './courier-report.js'
@@ -122,12 +122,16 @@ function carriedLines(name: string, { cluster }: Followed): readonly string[] {
 }
 
 /** Imports one cluster's due changes. Errors are only reported, so a failed or malicious cluster blocks no other. */
-function importerOf(session: Session, route: Route, author: Omit<Author, 'nowMs'>) {
+function importerOf(
+  session: Session,
+  route: FederationRoute,
+  author: Omit<CourierAuthor, 'nowMs'>,
+) {
   const { environment, output } = session
   const cluster = route.name
   const retryAt = new Map<string, number>()
   const reported = new Set<string>()
-  const memory = new Memory()
+  const memory = new CourierMemory()
   let lookAtAllMs = 0
   let exitCode = 0
   /** The error code of each step that has failed at its last attempt. */

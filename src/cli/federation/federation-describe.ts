@@ -1,12 +1,12 @@
 import type { Command } from 'commander'
 import { describeCluster } from '../../tasks/federation/index.js'
 import type { OpenSession } from '../command-module.js'
-import { addTermOptions, termsIn, warnOfDrill, type TermOptions } from './terms.js'
+import { addTermOptions, termsIn, warnOfDrill, type FederationTermOptions } from './terms.js'
 
 export function define(command: Command, open: OpenSession): void {
   addTermOptions(command)
     .addHelpText('after', remarks)
-    .action(async (options: TermOptions) => {
+    .action(async (options: FederationTermOptions) => {
       const terms = termsIn(options)
       const session = open()
       const cluster = await session.cluster()

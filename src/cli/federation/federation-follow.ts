@@ -43,15 +43,15 @@ import { findOrMakeKey } from '../join/find-or-make-key.js'
 import { joinAsMember } from '../join/member.js'
 import { keyFileOf } from '../joined-services.js'
 import { hasCluster } from '../known-clusters.js'
-import { Route, withoutViaVariable } from '../route.js'
+import { CommandRoute, withoutViaVariable } from '../route.js'
 import { following, type Session } from '../session.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 import { approveAllLine } from '../standing/renew.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { followedFolder, onlyKeyIn } from './routes.js'
-import { addTermOptions, termsIn, warnOfDrill, type TermOptions } from './terms.js'
+import { addTermOptions, termsIn, warnOfDrill, type FederationTermOptions } from './terms.js'
 
-interface Options extends TermOptions, TextOptions {
+interface Options extends FederationTermOptions, TextOptions {
   readonly name?: string
   readonly out: string
   readonly courier: string
@@ -177,7 +177,7 @@ const clusterIdOf = (invitation: Invitation): string =>
 
 /** The user's key, addresses and route are those of the own cluster, and must not reach the other one or the courier. */
 function awayFrom(session: Session, invitation: Invitation | undefined): Session {
-  const route = new Route(withoutViaVariable(session.environment), {})
+  const route = new CommandRoute(withoutViaVariable(session.environment), {})
   if (invitation !== undefined) route.choose({ ...invitation, clusterId: clusterIdOf(invitation) })
   const environment = following(route, session.environment)
   return { ...session, environment, route, options: { yes: true }, isFolderNamed: true }

@@ -15,9 +15,9 @@ import {
   readFollowed,
   survey,
   withoutOldHistory,
-  type Route,
+  type FederationRoute,
   type Surveyed,
-  type Viewer,
+  type FederationViewer,
 } from '../../tasks/federation/index.js'
 import { failureJson } from '../output.js'
 import { stateText } from '../present/state.js'
@@ -80,14 +80,14 @@ const countIn = (answers: readonly Answer[]): number =>
   answers.reduce((sum, { changes }) => sum + changes.length, 0)
 
 /** A person's key is not used for previews, because the nodes would answer for that person and not for a courier. */
-async function viewerOf(session: Session): Promise<Viewer> {
+async function viewerOf(session: Session): Promise<FederationViewer> {
   const governance = await readGovernance(await session.client(), (await session.cluster()).genesis)
   const isService = governance.governed.person(session.person() ?? '')?.kind === 'service'
   const courier = isService ? await session.signer() : undefined
   return { nowMs: session.environment.wallMs(), governance, courier }
 }
 
-async function answerOf(route: Route, viewer: Viewer): Promise<Answer> {
+async function answerOf(route: FederationRoute, viewer: FederationViewer): Promise<Answer> {
   const { name } = route
   try {
     const followed = await readFollowed(route)

@@ -6,7 +6,7 @@ import { hasCluster } from '../known-clusters.js'
 import { peopleWithKeys, readSigner } from '../local-files.js'
 import { rememberedVia } from '../route.js'
 import type { Session } from '../session.js'
-import type { Route } from '../../tasks/federation/index.js'
+import type { FederationRoute } from '../../tasks/federation/index.js'
 
 export const routeHelp =
   'NAME=FOLDER: its name under /sys/federation/, and the folder with its public files (default: those that `federation follow` has put into the folder)'
@@ -21,7 +21,7 @@ export const followedFolder = (folder: string, name: string): string =>
 export async function openRoutes(
   session: Session,
   texts: readonly string[],
-): Promise<readonly Route[]> {
+): Promise<readonly FederationRoute[]> {
   const here = await session.client()
   const { clusterId } = await session.cluster()
   return Promise.all(

@@ -7,7 +7,7 @@ import type { FollowTerms } from '../../tasks/federation/index.js'
 import type { Output } from '../output.js'
 import { gather } from '../shared-options.js'
 
-export interface TermOptions {
+export interface FederationTermOptions {
   readonly carry?: readonly string[]
   readonly except?: readonly string[]
   readonly after?: string
@@ -37,7 +37,7 @@ export function addTermOptions(command: Command): Command {
 }
 
 /** What the options do not say stays as it is in `before`. */
-export function termsIn(options: TermOptions, before?: FollowTerms): FollowTerms {
+export function termsIn(options: FederationTermOptions, before?: FollowTerms): FollowTerms {
   const { after = before?.after ?? '0s', need: count = String(before?.need ?? 2) } = options
   const need = Number(count)
   if (!Number.isSafeInteger(need) || need < 1)

@@ -1,7 +1,7 @@
-/** The signals that are bad now, for `countersign status --json`. Each node has its own samples, so all are asked. */
+/** The metrics that are bad now, for `countersign status --json`. Each node has its own samples, so all are asked. */
 import type { CountersignClient } from '../../client/api/index.js'
 
-interface BadSignal {
+interface BadMetric {
   readonly name: string
   /** As the first of the nodes says. */
   readonly why: string
@@ -11,15 +11,15 @@ interface BadSignal {
 }
 
 /** A node that does not answer is left out, because the status of the others is still wanted. */
-export async function badSignalsOf(
+export async function badMetricsOf(
   client: Pick<CountersignClient, 'signals'>,
   addresses: readonly string[],
   deadlineMs: number,
-): Promise<readonly BadSignal[]> {
+): Promise<readonly BadMetric[]> {
   const answers = await Promise.allSettled(
     addresses.map((address) => client.signals(address, { deadlineMs })),
   )
-  const found = new Map<string, BadSignal>()
+  const found = new Map<string, BadMetric>()
   for (const answer of answers) {
     if (answer.status === 'rejected') continue
     for (const { name, alert: why, alertSince: since } of answer.value.signals) {

@@ -1,10 +1,10 @@
 import { mapInGroups } from '../../base/map-in-groups.js'
 import type { CountersignClient } from '../../client/api/index.js'
-import type { Direction, Series } from '../../domain/incidents/index.js'
+import type { Direction, BlameSeries } from '../../domain/incidents/index.js'
 import type { Json } from '../../core/signing/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import {
-  Fields,
+  DocumentFields,
   looksLikeTime,
   readSamplesText,
   readSeries,
@@ -43,7 +43,7 @@ export const activationTime = ({ activation }: ChangeView): number => activation
 export interface Samples {
   readonly signal: string
   readonly direction: Direction
-  readonly series: readonly Series[]
+  readonly series: readonly BlameSeries[]
 }
 
 const directions: readonly Direction[] = ['up', 'down', 'either']
@@ -62,19 +62,19 @@ export async function readSamples(file: string): Promise<Samples> {
     }))
     return { signal: '', direction: 'either', series }
   }
-  const fields = new Fields(parse(text, file), '')
+  const fields = new DocumentFields(parse(text, file), '')
   const signal = fields.text('signal')
   const wanted = fields.text('direction')
   const direction = directions.find((each) => each === wanted)
   if (direction === undefined) throw badInput('direction must be up, down or either.')
   const series = fields
     .list('series')
-    .map((one, at) => readOneSeries(new Fields(one, `series[${at}]`), signal))
+    .map((one, at) => readOneSeries(new DocumentFields(one, `series[${at}]`), signal))
   fields.end()
   return { signal, direction, series }
 }
 
-function readOneSeries(fields: Fields, signal: string): Series {
+function readOneSeries(fields: DocumentFields, signal: string): BlameSeries {
   const samples = fields.list('samples').map((sample, at) => {
     if (isPair(sample)) return { at: millisOf(sample[0]), value: sample[1] }
     const place = `${fields.place('samples')}[${at}]`

@@ -6,10 +6,10 @@ import {
   explain,
   settingsFor,
   sparkline,
-  type Comparison,
+  type SidesComparison,
   type Direction,
   type Sample,
-  type Verdict,
+  type DetectorVerdict,
 } from '../../domain/incidents/index.js'
 import type { OpenSession } from '../command-module.js'
 import { readSamples } from '../../domain/formats/index.js'
@@ -88,7 +88,7 @@ Shows when and why a node would have raised an alert for this metric. Try it on 
 month. Works offline.`
 
 function linesOf(
-  verdict: Verdict,
+  verdict: DetectorVerdict,
   at: number,
   samples: readonly Sample[],
   unit: string,
@@ -112,7 +112,7 @@ function intervalOf(samples: readonly Sample[]): number {
 const valuesOf = (samples: readonly Sample[]): readonly number[] =>
   samples.map(({ value }) => value)
 
-function comparisonLine({ verdict, shift, p, counted }: Comparison, unit: string): string {
+function comparisonLine({ verdict, shift, p, counted }: SidesComparison, unit: string): string {
   const sides = `${counted.with} samples with the change, ${counted.without} without`
   if (verdict === 'no data') return `\ncomparison: too few samples (${sides})`
   const typical = `${shift > 0 ? '+' : ''}${Number(shift.toPrecision(3))}${unit === '' ? '' : ` ${unit}`}`

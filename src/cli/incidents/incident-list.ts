@@ -24,7 +24,7 @@ export function define(command: Command, open: OpenSession): void {
         await client()
       ).listIncidents({ limit, local: local === true })
       const recoveries = value.map((incident) => recoveryTimeText(incident) ?? '-')
-      // Only clusters whose units report get these columns.
+      // Only clusters whose replicas report get these columns.
       const ifUsed = (cell = ''): string[] => (recoveries.some((one) => one !== '-') ? [cell] : [])
       output.result({ incidents: plainJson(value), revision }, () =>
         table(

@@ -1,4 +1,4 @@
-import { unitReportsTrigger } from '../../core/approval/index.js'
+import { replicaReportsTrigger } from '../../core/approval/index.js'
 import { maxOf, minOf } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { adoptionText, nextStepTexts } from '../../domain/rollouts/words/index.js'
@@ -13,7 +13,7 @@ import { plainWords } from '../../domain/wording/index.js'
 import {
   rollbackHarmText,
   sparkline,
-  type Evidence,
+  type IncidentEvidence,
   type EvidenceSource,
 } from '../../domain/incidents/index.js'
 import type { Adoption, Straggler } from '../../domain/rollouts/index.js'
@@ -32,7 +32,7 @@ import {
 
 interface ReadDetection {
   readonly detection: DetectionView
-  readonly evidence: Evidence
+  readonly evidence: IncidentEvidence
 }
 
 type ShownIncident = IncidentView & { readonly adoption?: Adoption; readonly keepsRunning?: string }
@@ -77,7 +77,7 @@ function timelineRows(incident: IncidentView, began: number, noIndex: string): s
   })
 }
 
-/** Says how long each step took, if that was measured, and what the units run now. The texts are escaped. */
+/** Says how long each step took, if that was measured, and what the replicas run now. The texts are escaped. */
 function progressFacts(incident: ShownIncident): (readonly [name: string, text: string])[] {
   const { state, endedAt, timeToDetectMs, timeToRestoreMs, awaitsRecovery, adoption } = incident
   const after = (ms: number | undefined): string | undefined => {
@@ -110,7 +110,8 @@ function obstacleLines({ state, obstacle, inTheWay }: IncidentView): string[] {
 function evidenceLines({ detection, evidence }: ReadDetection): string[] {
   const { node, trigger, person, sources, from } = detection
   const { why, blamed } = evidence
-  const origin = trigger === unitReportsTrigger ? '' : ` from ${sources.map(escapeLine).join(', ')}`
+  const origin =
+    trigger === replicaReportsTrigger ? '' : ` from ${sources.map(escapeLine).join(', ')}`
   return [
     `${escapeLine(node)}: ${triggerText(trigger)}${origin} (signed by ${escapeLine(person)})`,
     ...(why === '' ? [] : [`  ${escapeLine(why)}`]),

@@ -37,7 +37,7 @@ export function define(command: Command, open: OpenSession): void {
       const isShown =
         found !== undefined &&
         (found.units > 0 || found.nextSteps !== undefined || value.awaitsRecovery === true)
-      const units = isShown ? { adoption: found } : {}
+      const replicas = isShown ? { adoption: found } : {}
       // The report stands without the paths, so an error of the cluster does not end it.
       const undone =
         value.state === 'rolled-back'
@@ -45,7 +45,7 @@ export function define(command: Command, open: OpenSession): void {
           : undefined
       const paths = undone?.value.paths ?? []
       const running = definedFields({ keepsRunning: keepsRunningText(paths, found) })
-      const incident = { ...value, ...units, ...running }
+      const incident = { ...value, ...replicas, ...running }
       const shown = incident.detections.map((detection) => ({
         detection,
         json: openEvidence(detection),
@@ -65,7 +65,7 @@ export function define(command: Command, open: OpenSession): void {
       const sheet = { style: output.style, nowMs: environment.wallMs() }
       const result = {
         incident: plainJson(value),
-        ...units,
+        ...replicas,
         evidence,
         ...(related.length > 0 && { related }),
         revision,

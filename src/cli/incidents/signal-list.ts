@@ -35,7 +35,7 @@ interface NodeView {
 
 function viewsOf(name: string, responses: readonly ListSignalsResponse[]): readonly NodeView[] {
   return responses.flatMap(({ signals, nowMs }) =>
-    signals.filter((signal) => signal.name === name).map((signal) => ({ signal, nowMs })),
+    signals.filter((metric) => metric.name === name).map((signal) => ({ signal, nowMs })),
   )
 }
 

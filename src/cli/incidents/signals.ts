@@ -14,13 +14,13 @@ import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import type { Sample } from '../../domain/incidents/index.js'
 
-type SignalsAnswer = NodeAnswer<ListSignalsResponse>
+type MetricsAnswer = NodeAnswer<ListSignalsResponse>
 
 /** Throws the first failure when no node answers. */
 export async function askNodes(
   { client: connect, eachNodeMs }: Pick<Session, 'client' | 'eachNodeMs'>,
   query: { readonly name?: string; readonly samples?: number } = {},
-): Promise<readonly SignalsAnswer[]> {
+): Promise<readonly MetricsAnswer[]> {
   const client = await connect()
   const options = { ...query, deadlineMs: eachNodeMs }
   const answers = await askEach(client, (address) => client.signals(address, options))
@@ -28,7 +28,7 @@ export async function askNodes(
   return answers
 }
 
-export function answersJson(answers: readonly SignalsAnswer[]): readonly object[] {
+export function answersJson(answers: readonly MetricsAnswer[]): readonly object[] {
   return answers.map(({ address, answer, error }) => ({
     address,
     ...(answer === undefined ? {} : (plainJson(answer) as object)),
@@ -38,15 +38,15 @@ export function answersJson(answers: readonly SignalsAnswer[]): readonly object[
 
 export function comparedLines(responses: readonly ListSignalsResponse[], style: Style): string[] {
   const rows = responses.flatMap(({ nodeId, signals }) =>
-    signals.flatMap((signal) =>
-      signal.comparisons.map((comparison) => [
+    signals.flatMap((metric) =>
+      metric.comparisons.map((comparison) => [
         escapeLine(nodeId),
         escapeLine(comparison.source),
         escapeLine(shortId(comparison.changeId)),
         String(comparison.stage + 1),
         String(comparison.units.with),
         String(comparison.units.without),
-        verdictText(comparison, signal, style),
+        verdictText(comparison, metric, style),
       ]),
     ),
   )

@@ -27,9 +27,9 @@ import {
   refuseDuplicates,
   refuseTooFew,
   refuseUnfitRules,
-  type Founder,
+  type FounderSetting,
   type InitSettings,
-  type Rules,
+  type RuleSettings,
 } from './settings.js'
 import { founderLine } from './summary.js'
 
@@ -55,7 +55,7 @@ export async function askFounders(
 export async function askRules(
   session: Session,
   { founders, places: _places, ...given }: Partial<InitSettings>,
-): Promise<Rules> {
+): Promise<RuleSettings> {
   const name = given.name ?? (await askName(session))
   const paths =
     given.paths ??
@@ -73,7 +73,7 @@ export async function askRules(
         return approvals
       },
     ))
-  const rules: Rules = { ...defaults, ...given, name, paths, approvals }
+  const rules: RuleSettings = { ...defaults, ...given, name, paths, approvals }
   // No later answer could repair these.
   refuseUnfitRules(rules)
   const lowRisk = given.lowRisk ?? (await askLowRisk(session, rules))
@@ -90,7 +90,7 @@ export async function askRules(
   return { ...chosen, private: await ask(session, question, yesOrNo) }
 }
 
-async function askStages(session: Session, rules: Rules): Promise<Rules> {
+async function askStages(session: Session, rules: RuleSettings): Promise<RuleSettings> {
   if (rules.stages !== undefined || !hasStages(rules)) return rules
   const question = 'Send each change to a tenth of the replicas first, and then to all? [Y/n]'
   return (await ask(session, question, yesOrNo)) ? rules : { ...rules, stages: false }
@@ -102,7 +102,7 @@ function askName(session: Session): Promise<string> {
   )
 }
 
-function askLowRisk(session: Session, rules: Rules): Promise<readonly string[]> {
+function askLowRisk(session: Session, rules: RuleSettings): Promise<readonly string[]> {
   session.output.note(
     '',
     'The next answer is permanent. On all other paths, no policy can ever ask for fewer than 2 approvals.',
@@ -114,7 +114,7 @@ function askLowRisk(session: Session, rules: Rules): Promise<readonly string[]> 
   })
 }
 
-async function askExtras(session: Session, rules: Rules): Promise<Rules> {
+async function askExtras(session: Session, rules: RuleSettings): Promise<RuleSettings> {
   if (rules.pipelines) return rules
   const mayDecline = rules.emergencies === undefined && hasEmergencies(rules)
   session.output.note(
@@ -184,7 +184,7 @@ function nodeIn(word: string, at: number): string {
   }
 }
 
-async function askPeople(session: Session, approvals: number): Promise<readonly Founder[]> {
+async function askPeople(session: Session, approvals: number): Promise<readonly FounderSetting[]> {
   const { output } = session
   output.note(
     '',
@@ -219,11 +219,11 @@ async function askPeople(session: Session, approvals: number): Promise<readonly 
 }
 
 /** Offers the key requests in the working directory, and returns them if the user accepts. */
-async function offerLocalRequests(session: Session): Promise<Founder[]> {
+async function offerLocalRequests(session: Session): Promise<FounderSetting[]> {
   const names = (await readdir(session.resolve('.'))).filter((name) =>
     name.endsWith('.key-request.json'),
   )
-  const founders: Founder[] = []
+  const founders: FounderSetting[] = []
   for (const name of names.sort()) {
     const founder = await readFounder(session.resolve(name), name).catch(() => null)
     if (founder !== null) founders.push(founder)

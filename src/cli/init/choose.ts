@@ -19,7 +19,7 @@ import {
   readFounder,
   refuseDuplicates,
   refuseUnfit,
-  type Founder,
+  type FounderSetting,
   type InitSettings,
 } from './settings.js'
 import {
@@ -130,7 +130,7 @@ export async function readChoices(
   options: Choices,
 ): Promise<Partial<InitSettings>> {
   const { name, person, path, lowRisk, approvals, coolOff } = options
-  let founders: Founder[] | undefined
+  let founders: FounderSetting[] | undefined
   if (person !== undefined) {
     founders = await Promise.all(person.map((file) => readFounder(session.resolve(file), file)))
     refuseDuplicates(founders)

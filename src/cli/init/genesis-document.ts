@@ -23,7 +23,7 @@ import {
   ordinaryPaths,
   proposesSettings,
   type InitSettings,
-  type Rules,
+  type RuleSettings,
 } from './settings.js'
 
 export const foundersGroup = 'operators'
@@ -54,7 +54,7 @@ export function genesisDocument(settings: InitSettings): Json {
   }
 }
 
-export function policiesOf(settings: Rules, nodes: number): Record<string, object> {
+export function policiesOf(settings: RuleSettings, nodes: number): Record<string, object> {
   const { approvals, pipelines } = settings
   const deployments: Rule = {
     ...deploymentsRule(approvals),
@@ -72,7 +72,7 @@ export function policiesOf(settings: Rules, nodes: number): Record<string, objec
   }
 }
 
-function configRules(settings: Rules, nodes: number): object[] {
+function configRules(settings: RuleSettings, nodes: number): object[] {
   const { approvals, lowRisk } = settings
   const paths = ordinaryPaths(settings)
   const fields = (isStaged: boolean): object => ({

@@ -5,7 +5,7 @@ import { checkNodeEndpoints } from '../../tasks/provisioning/index.js'
 import type { Session } from '../session.js'
 import type { Desk } from './invite-desk.js'
 import { codeIn, type Roster } from './invite-roster.js'
-import { refuseUnfit, type InitSettings, type Rules } from './settings.js'
+import { refuseUnfit, type InitSettings, type RuleSettings } from './settings.js'
 import { summaryLines } from './summary.js'
 
 const notCreated = 'Nothing was created.'
@@ -14,7 +14,7 @@ const notCreated = 'Nothing was created.'
 export async function awaitExpected(
   session: Session,
   desk: Desk,
-  rules: Rules,
+  rules: RuleSettings,
 ): Promise<InitSettings> {
   const { roster } = desk
   await desk.until(
@@ -38,7 +38,7 @@ export async function awaitExpected(
 export async function confirmArrivals(
   session: Session,
   desk: Desk,
-  rules: Rules,
+  rules: RuleSettings,
 ): Promise<InitSettings | null> {
   const { output } = session
   const { roster } = desk

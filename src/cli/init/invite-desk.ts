@@ -16,15 +16,15 @@ import {
   listenForArrivals,
   pinOf,
   requestLine,
-  type Answer,
+  type FoundingAnswer,
   type Arrival,
-  type Listener,
+  type FoundingListener,
 } from '../../tasks/provisioning/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import type { InviteAddress } from './invite-address.js'
 import type { Roster } from './invite-roster.js'
-import type { InviteState, Progress } from './invite-state.js'
+import type { InviteState, InviteProgress } from './invite-state.js'
 import { founderOf } from './settings.js'
 import { founderLine } from './summary.js'
 
@@ -37,15 +37,15 @@ export class Desk {
   readonly #changes = new EventEmitter()
   /** Short codes whose refusal was shown. The set is bounded, so that a stranger cannot fill the screen. */
   readonly #refused = new Set<string>()
-  #progress: Progress
-  #listener: Listener | undefined
+  #progress: InviteProgress
+  #listener: FoundingListener | undefined
   #timer: NodeJS.Timeout | undefined
   #cluster: ClusterDirectory | undefined
   #endsAt = 0
   /** Why joiners are refused, once the invitation has ended. */
   #ended: string | undefined
 
-  constructor(session: Session, state: InviteState, progress: Progress, roster: Roster) {
+  constructor(session: Session, state: InviteState, progress: InviteProgress, roster: Roster) {
     this.#session = session
     this.#state = state
     this.#progress = progress
@@ -135,7 +135,7 @@ export class Desk {
     )
   }
 
-  async save(changed: Partial<Progress> = {}): Promise<void> {
+  async save(changed: Partial<InviteProgress> = {}): Promise<void> {
     const { arrivals, removed } = this.roster
     this.#progress = {
       ...this.#progress,
@@ -168,7 +168,7 @@ export class Desk {
     this.#timer = setTimeout(() => void this.close('The invitation has expired.'), ms)
   }
 
-  async #answer(arrival: Arrival, from: string): Promise<Answer> {
+  async #answer(arrival: Arrival, from: string): Promise<FoundingAnswer> {
     if (this.#cluster !== undefined) return this.#filesFor(arrival, from, this.#cluster)
     if (this.#ended !== undefined) return { state: 'refused', reason: this.#ended }
     const verdict = this.roster.admit(arrival)
@@ -183,7 +183,11 @@ export class Desk {
     }
   }
 
-  async #filesFor(arrival: Arrival, from: string, cluster: ClusterDirectory): Promise<Answer> {
+  async #filesFor(
+    arrival: Arrival,
+    from: string,
+    cluster: ClusterDirectory,
+  ): Promise<FoundingAnswer> {
     const { genesis, genesisBytes, ca, nodes, directory } = cluster
     const { kind, id } = arrival
     if (!isInGenesis(genesis, arrival)) {
@@ -234,7 +238,7 @@ export class Desk {
     ])
   }
 
-  #refuse({ kind, id, code }: Arrival, from: string, reason: string): Answer {
+  #refuse({ kind, id, code }: Arrival, from: string, reason: string): FoundingAnswer {
     if (!this.#refused.has(code) && this.#refused.size < foundingLimits.arrivalsMax) {
       this.#refused.add(code)
       this.#session.output.result(

@@ -10,7 +10,7 @@ import {
   reporterId,
   type Arrival,
 } from '../../tasks/provisioning/index.js'
-import { founderOf, type Members } from './settings.js'
+import { founderOf, type MemberSettings } from './settings.js'
 
 type Kind = Arrival['kind']
 
@@ -42,13 +42,13 @@ export function codeIn(text: string): string | null {
 }
 
 export class Roster {
-  readonly #given: Members
+  readonly #given: MemberSettings
   readonly #expected: Expected
   readonly #removed: Set<string>
   #arrivals: Arrival[] = []
 
   /** `given` are the founder, and the people and nodes that options name. */
-  constructor(given: Members, expected: Expected, removed: readonly string[]) {
+  constructor(given: MemberSettings, expected: Expected, removed: readonly string[]) {
     this.#given = given
     this.#expected = expected
     this.#removed = new Set(removed)
@@ -91,7 +91,7 @@ export class Roster {
     return 'removed'
   }
 
-  members(): Members {
+  members(): MemberSettings {
     const arrivals = this.#arrivals.toSorted((a, b) => a.id.localeCompare(b.id, 'en'))
     const people = arrivals.flatMap((one) =>
       one.kind === 'person' ? [founderOf(one.request)] : [],

@@ -10,19 +10,23 @@ import { foundingFolder } from '../../base/durable-files.js'
 import { ignoreFile, makeSecretFolder } from '../../base/out-of-git.js'
 import { readFailure } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
-import { jsonText, type HandedIn, type ListenerIdentity } from '../../tasks/provisioning/index.js'
-import type { Rules } from './settings.js'
+import {
+  jsonText,
+  type FounderKeys,
+  type ListenerIdentity,
+} from '../../tasks/provisioning/index.js'
+import type { RuleSettings } from './settings.js'
 
-export interface Progress {
+export interface InviteProgress {
   readonly founder: string
   /** The founder's key, by which a second run recognises the cluster that the first one created. */
   readonly keyId: string
-  readonly rules: Rules
+  readonly rules: RuleSettings
   readonly identity: ListenerIdentity
   readonly port: number
   /** Wall time. A second run does not extend it, because the invitation may have been stolen. */
   readonly endsAt: number
-  readonly arrivals: readonly HandedIn[]
+  readonly arrivals: readonly FounderKeys[]
   /** Short codes that the founder has refused. */
   readonly removed: readonly string[]
   /** Short codes of the joiners that have their files. */
@@ -46,9 +50,9 @@ export class InviteState {
     return path.join(this.folder, `${person}.key.pem`)
   }
 
-  async read(): Promise<Progress | undefined> {
+  async read(): Promise<InviteProgress | undefined> {
     try {
-      return JSON.parse(await readFile(this.#file, 'utf8')) as Progress
+      return JSON.parse(await readFile(this.#file, 'utf8')) as InviteProgress
     } catch (thrown) {
       if (systemCodeOf(thrown) === 'ENOENT') return undefined
       throw readFailure(this.#file, thrown)
@@ -56,7 +60,7 @@ export class InviteState {
   }
 
   /** Writes one after the other, because joiners arrive at the same time. */
-  save(progress: Progress): Promise<void> {
+  save(progress: InviteProgress): Promise<void> {
     return this.#enqueue(async () => {
       await makeSecretFolder(this.folder)
       await replaceFile(this.#file, jsonText(progress), 0o600)

@@ -30,7 +30,7 @@ import { addressOf } from './invite-address.js'
 import { awaitExpected, confirmArrivals } from './invite-confirm.js'
 import { Desk } from './invite-desk.js'
 import { parseExpectation, Roster, type Expected } from './invite-roster.js'
-import { InviteState, type Progress } from './invite-state.js'
+import { InviteState, type InviteProgress } from './invite-state.js'
 import { readLogin } from './read-login.js'
 import {
   defaults,
@@ -38,8 +38,8 @@ import {
   refuseDuplicates,
   refuseUnfitRules,
   type InitSettings,
-  type Members,
-  type Rules,
+  type MemberSettings,
+  type RuleSettings,
 } from './settings.js'
 
 export interface InviteOptions extends Choices {
@@ -102,11 +102,11 @@ export async function foundByInvitation(session: Session, invited: Invited): Pro
   const holder = { clusterId: noCluster, person: founder, nowMs: environment.wallMs() }
   const request = await makeKeyRequest(holder, key.signer, ['approve', 'propose'])
   const own = founderOf({ ...request, ...(accounts.length > 0 && { accounts }) })
-  const members: Members = { founders: [own, ...others], places }
+  const members: MemberSettings = { founders: [own, ...others], places }
   refuseDuplicates(members.founders)
 
   const invitation = await invitationOf(session, before, forMs)
-  const progress: Progress = {
+  const progress: InviteProgress = {
     ...invitation,
     founder,
     keyId: key.signer.keyId,
@@ -177,7 +177,7 @@ async function handOut(
 function announce(
   { output }: Session,
   opened: FoundingInvitation,
-  { endsAt }: Progress,
+  { endsAt }: InviteProgress,
   { warning, hasLogin }: { readonly warning: string | undefined; readonly hasLogin: boolean },
 ): void {
   const { address } = opened
@@ -209,16 +209,16 @@ function announce(
 /** An invitation that has expired is never used again, and neither is what arrived with it. */
 async function invitationOf(
   { environment }: Session,
-  before: Progress | undefined,
+  before: InviteProgress | undefined,
   forMs: number,
-): Promise<Omit<Progress, 'founder' | 'keyId' | 'rules' | 'port'>> {
+): Promise<Omit<InviteProgress, 'founder' | 'keyId' | 'rules' | 'port'>> {
   const nowMs = environment.wallMs()
   if (before !== undefined && nowMs < before.endsAt) return before
   const identity = await newListenerIdentity(nowMs)
   return { identity, endsAt: nowMs + forMs, arrivals: [], removed: [], served: [] }
 }
 
-async function founderId(session: Session, before: Progress | undefined): Promise<string> {
+async function founderId(session: Session, before: InviteProgress | undefined): Promise<string> {
   const named = session.person() ?? before?.founder
   if (named !== undefined || !mayAsk(session)) return ownerOf(session, named)
   return ask(session, 'Your own id, such as alice:', (text) => ownerOf(session, text))
@@ -227,9 +227,9 @@ async function founderId(session: Session, before: Progress | undefined): Promis
 /** A script gives all its options again. A person at a terminal is not asked twice. */
 async function rulesOf(
   session: Session,
-  given: Partial<Rules>,
-  before: Progress | undefined,
-): Promise<Rules> {
+  given: Partial<RuleSettings>,
+  before: InviteProgress | undefined,
+): Promise<RuleSettings> {
   const isAsked = mayAsk(session)
   if (isAsked && before === undefined) {
     session.output.note(
@@ -270,7 +270,7 @@ function uncheckedText({ person, node }: Expected): string | undefined {
 function refuseUnreachable(
   { person, node = 1 }: Expected,
   given: readonly string[],
-  { approvals }: Rules,
+  { approvals }: RuleSettings,
 ): void {
   const people = typeof person === 'object' ? new Set([...person.keys(), ...given]).size : person
   if (people !== undefined && people <= approvals) {

@@ -21,7 +21,7 @@ import {
 } from '../../tasks/provisioning/index.js'
 import { copyKeyDescription, shortCode, type KeyDescription } from '../../core/signing/index.js'
 
-export interface Founder extends KeyDescription {
+export interface FounderSetting extends KeyDescription {
   readonly id: string
   readonly accounts?: readonly string[]
   /** The key's short code, to compare with the one that its owner sees. */
@@ -30,14 +30,14 @@ export interface Founder extends KeyDescription {
   readonly file?: string
 }
 
-export interface Members {
+export interface MemberSettings {
   readonly places: readonly PlannedNode[]
-  readonly founders: readonly Founder[]
+  readonly founders: readonly FounderSetting[]
 }
 
-export type InitSettings = Members & Rules
+export type InitSettings = MemberSettings & RuleSettings
 
-export interface Rules {
+export interface RuleSettings {
   readonly name: string
   /** Required approvals, not counting the author. */
   readonly approvals: number
@@ -48,7 +48,7 @@ export interface Rules {
   readonly lowRisk: readonly string[]
   /** False if a pipeline needs two humans on those paths too. See {@link hasLowRiskPipelines}. */
   readonly lowRiskPipelines?: boolean
-  /** Changes to `paths` go out in stages, which wait for the reports of units. If absent, see {@link hasStages}. */
+  /** Changes to `paths` go out in stages, which wait for the reports of replicas. If absent, see {@link hasStages}. */
   readonly stages?: boolean
   /** Pipelines may propose under /deployments/, as `countersign gate` does. */
   readonly pipelines: boolean
@@ -73,7 +73,7 @@ export const defaults = {
 export const approvalsMin = 2
 
 /** `file` is the resolved path, `typed` the path as entered. */
-export async function readFounder(file: string, typed: string): Promise<Founder> {
+export async function readFounder(file: string, typed: string): Promise<FounderSetting> {
   const { request, keyId, ...key } = await readPublicKeyFile(file)
   if (request === undefined) {
     throw badInput(
@@ -84,7 +84,7 @@ export async function readFounder(file: string, typed: string): Promise<Founder>
   return { ...founderOf({ ...key, keyId, ...request }), file: typed }
 }
 
-export function founderOf(request: Omit<KeyRequest, 'format' | 'proof'>): Founder {
+export function founderOf(request: Omit<KeyRequest, 'format' | 'proof'>): FounderSetting {
   const { person, keyId, uses, accounts } = request
   if (!isId(person)) throw badInput(`"${person}" is not a valid id.`)
   if (!uses.includes('approve')) {
@@ -104,7 +104,7 @@ export function founderOf(request: Omit<KeyRequest, 'format' | 'proof'>): Founde
   }
 }
 
-export function refuseDuplicates(founders: readonly Founder[]): void {
+export function refuseDuplicates(founders: readonly FounderSetting[]): void {
   for (const [at, { id, publicKey }] of founders.entries()) {
     const before = founders.slice(0, at)
     if (before.some((one) => one.id === id)) throw badInput(`${id} is named twice.`)
@@ -123,7 +123,7 @@ export function refuseUnfit(settings: InitSettings): void {
 }
 
 /** All rules that match a path apply together, so an overlap would undo what the user asked for. */
-export function refuseUnfitRules(rules: Rules): void {
+export function refuseUnfitRules(rules: RuleSettings): void {
   const { lowRisk, pipelines, emergencies } = rules
   const paths = ordinaryPaths(rules)
   for (const low of lowRisk) {
@@ -158,43 +158,43 @@ export function refuseUnfitRules(rules: Rules): void {
 }
 
 /** Returns the paths that need the usual approvals. A path that is also named as low-risk is low-risk. */
-export function ordinaryPaths({ paths, lowRisk }: Rules): readonly string[] {
+export function ordinaryPaths({ paths, lowRisk }: RuleSettings): readonly string[] {
   return paths.filter((glob) => !lowRisk.includes(glob))
 }
 
 /** Unless the founders say otherwise, a cluster gets the rule wherever it can have one. */
-export function hasEmergencies(rules: Rules): boolean {
+export function hasEmergencies(rules: RuleSettings): boolean {
   return rules.emergencies ?? ordinaryPaths(rules).length > 0
 }
 
 /** Unless the founders say otherwise, a cluster gets stages wherever it can have them. */
-export function hasStages(rules: Rules): boolean {
+export function hasStages(rules: RuleSettings): boolean {
   const paths = ordinaryPaths(rules)
   return rules.stages ?? (paths.length > 0 && !paths.some((glob) => mayReach(glob, 'admission')))
 }
 
-export function isPrivate(rules: Pick<Rules, 'private'>): boolean {
+export function isPrivate(rules: Pick<RuleSettings, 'private'>): boolean {
   return rules.private !== false
 }
 
-export function hasHotfixes(rules: Rules): boolean {
+export function hasHotfixes(rules: RuleSettings): boolean {
   return rules.pipelines && hasEmergencies(rules)
 }
 
 /** Reports whether a standing approval may let a pipeline's changes to the low-risk paths through with one human. */
-export function hasLowRiskPipelines({ lowRiskPipelines = true, lowRisk }: Rules): boolean {
+export function hasLowRiskPipelines({ lowRiskPipelines = true, lowRisk }: RuleSettings): boolean {
   return lowRiskPipelines && lowRisk.length > 0
 }
 
 /** Returns the low-risk paths with their deployments: `/staging/**` brings `/deployments/staging/**`. */
-export function lowRiskGlobs(rules: Rules): readonly string[] {
+export function lowRiskGlobs(rules: RuleSettings): readonly string[] {
   const { lowRisk, pipelines } = rules
   const deployed = pipelines && hasLowRiskPipelines(rules) ? lowRisk.filter(isFolderGlob) : []
   return [...lowRisk, ...deployed.map((glob) => `/deployments${glob}`)].sort()
 }
 
 /** A pipeline that carries artifacts from staging to production may propose settings too, such as image tags. */
-export function proposesSettings(rules: Rules): boolean {
+export function proposesSettings(rules: RuleSettings): boolean {
   return rules.pipelines && hasLowRiskPipelines(rules)
 }
 
@@ -220,7 +220,7 @@ function refuseUnfitForStages(paths: readonly string[]): void {
 }
 
 /** A change needs its author plus `approvals` other people. */
-export function refuseTooFew(founders: readonly Founder[], approvals: number): void {
+export function refuseTooFew(founders: readonly FounderSetting[], approvals: number): void {
   if (founders.length > approvals) return
   const have = counted(founders.length, 'person', 'people')
   throw badInput(

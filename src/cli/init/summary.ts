@@ -20,9 +20,9 @@ import {
   lowRiskGlobs,
   ordinaryPaths,
   proposesSettings,
-  type Founder,
+  type FounderSetting,
   type InitSettings,
-  type Rules,
+  type RuleSettings,
 } from './settings.js'
 import { usualRules } from './usual-genesis.js'
 
@@ -62,7 +62,7 @@ export function summaryLines(
   ])
 }
 
-export function founderLine(founder: Founder): string {
+export function founderLine(founder: FounderSetting): string {
   const { id, keyCode, file, accounts = [] } = founder
   const facts = [file, keyKindText(founder), ...accounts].filter((fact) => typeof fact === 'string')
   return `  ${id}  key ${keyCode}${facts.length === 0 ? '' : `  (${escapeLine(facts.join(', '))})`}`
@@ -92,7 +92,7 @@ export function briefGenesisLines(genesis: Genesis): string[] {
   ])
 }
 
-function ruleLines(rules: Rules): string[] {
+function ruleLines(rules: RuleSettings): string[] {
   const { approvals, lowRisk, pipelines } = rules
   const paths = ordinaryPaths(rules).join(' ')
   const others = `${approvals} approvals, not counting the author`
@@ -118,11 +118,11 @@ function ruleLines(rules: Rules): string[] {
   ].filter((line) => typeof line === 'string')
 }
 
-function pipelinesLine(rules: Rules): string {
+function pipelinesLine(rules: RuleSettings): string {
   return `  a standing approval can let a pipeline change ${lowRiskGlobs(rules).join(' ')} with 1 approval`
 }
 
-export function permanentLines(rules: Rules): string[] {
+export function permanentLines(rules: RuleSettings): string[] {
   const { name, coolOff } = rules
   const lowRisk = lowRiskGlobs(rules)
   return [
@@ -139,7 +139,7 @@ export function permanentLines(rules: Rules): string[] {
 }
 
 /** Founders who see no summary must still learn of the rules that they did not ask for. */
-export function defaultLines(rules: Rules): string[] {
+export function defaultLines(rules: RuleSettings): string[] {
   return flatLines([
     rules.stages === undefined &&
       hasStages(rules) &&

@@ -13,10 +13,10 @@ import {
 } from '../../tasks/provisioning/index.js'
 import { genesisLines } from '../present/genesis-sheet.js'
 import { foundersGroup, policiesOf } from './genesis-document.js'
-import { approvalsMin, lowRiskGlobs, type Rules } from './settings.js'
+import { approvalsMin, lowRiskGlobs, type RuleSettings } from './settings.js'
 
 /** Returns the options from which `init` makes this genesis, or undefined if there are none. */
-export function usualRules(genesis: Genesis): Rules | undefined {
+export function usualRules(genesis: Genesis): RuleSettings | undefined {
   const rules = guessRules(genesis)
   const rebuilt = makeGenesis(
     withServices(planFor(genesis, rules), genesis),
@@ -27,7 +27,14 @@ export function usualRules(genesis: Genesis): Rules | undefined {
   return genesisLines(rebuilt).join('\n') === genesisLines(genesis).join('\n') ? rules : undefined
 }
 
-function guessRules({ name, coolOff, floor: minimum, policies, readers, login }: Genesis): Rules {
+function guessRules({
+  name,
+  coolOff,
+  floor: minimum,
+  policies,
+  readers,
+  login,
+}: Genesis): RuleSettings {
   const rules = new Map(
     policies.flatMap(({ document }) => document.rules.map((rule) => [rule.id, rule])),
   )
@@ -47,7 +54,7 @@ function guessRules({ name, coolOff, floor: minimum, policies, readers, login }:
   }
 }
 
-function planFor(genesis: Genesis, rules: Rules): GenesisPlan {
+function planFor(genesis: Genesis, rules: RuleSettings): GenesisPlan {
   const { name, coolOff } = rules
   const humans = genesis.people.filter(({ kind }) => kind === 'human')
   const members = humans.map(({ id }) => id)

@@ -85,12 +85,12 @@ export function listCluster(
 }
 
 /** Somebody whose key is registered by now, and who needs it to read a private cluster. */
-export type Member = Pick<ReadAs<AsyncSigner>, 'person' | 'signer'>
+export type JoiningMember = Pick<ReadAs<AsyncSigner>, 'person' | 'signer'>
 
 export function connectTo(
   session: Session,
   { nodes, caNow, genesisBytes, restores, clusterId }: ClusterDirectory,
-  { proven = false, member }: { readonly proven?: boolean; readonly member?: Member } = {},
+  { proven = false, member }: { readonly proven?: boolean; readonly member?: JoiningMember } = {},
 ): Promise<CountersignClient> {
   return session.environment.connect({
     addresses: session.options.address ?? nodes.map((node) => node.client),

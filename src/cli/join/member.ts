@@ -18,8 +18,8 @@ import {
   addsOnlyTrialKey,
   addsReportingKey,
   type MemberInvitation,
-  type Program,
-  type Terms,
+  type InvitedProgram,
+  type InvitationTerms,
 } from '../../client/api/invitations/index.js'
 import { makeKeyRequest, readAccounts } from '../../tasks/provisioning/index.js'
 import { shortCode, type AsyncSigner } from '../../core/signing/index.js'
@@ -251,7 +251,7 @@ async function finish(
 /** Returns undefined while the key is not registered. Throws if it can never become this person's. */
 async function ownKeyIn(
   client: CountersignClient,
-  { adds, id }: Terms,
+  { adds, id }: InvitationTerms,
   keyId: string,
 ): Promise<EntryView | undefined> {
   // The person is read first: one change adds both, so the key is then there too.
@@ -292,7 +292,7 @@ export async function acknowledge(
 
 interface Joined {
   readonly id: string
-  readonly program: Program
+  readonly program: InvitedProgram
   readonly folder: string
   /** The option with which commands find the folder, or nothing. */
   readonly where: string

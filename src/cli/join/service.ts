@@ -19,7 +19,7 @@ import {
   signTrialKey,
   type MemberInvitation,
   type RequestContent,
-  type Terms,
+  type InvitationTerms,
 } from '../../client/api/invitations/index.js'
 import { recipientCode } from '../../domain/review/index.js'
 import { readTextFile } from '../../domain/formats/index.js'
@@ -38,7 +38,7 @@ import {
 import { closedSecretsText, findClosedSecrets } from '../sealing/closed-secrets.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { connectTo, type Member } from './cluster-files.js'
+import { connectTo, type JoiningMember } from './cluster-files.js'
 import { findOrMakeIdentity } from './recipient.js'
 import { TrialKeyFile } from './trial-key.js'
 import { entryAt, unlessPrivate } from './wait.js'
@@ -104,7 +104,7 @@ export type ApprovedService = ServiceRecord & ApprovedScope
 export async function readApprovedService(
   session: Session,
   cluster: ClusterDirectory,
-  member: Member,
+  member: JoiningMember,
 ): Promise<ApprovedService> {
   const id = member.person
   const client = await connectTo(session, cluster, { proven: true, member })
@@ -132,9 +132,9 @@ export async function readApprovedService(
 }
 
 interface Joined {
-  readonly terms: Terms
+  readonly terms: InvitationTerms
   readonly service: ApprovedService
-  readonly member: Member
+  readonly member: JoiningMember
   /** The option with which commands find the folder, or nothing. */
   readonly where: string
   /** A Secret is printed next, so nobody runs `exec` with the folder. */
@@ -185,7 +185,7 @@ async function findSecretsProblem(
   session: Session,
   cluster: ClusterDirectory,
   service: ServiceRecord,
-  member: Member,
+  member: JoiningMember,
 ): Promise<string | undefined> {
   const { name, prefixes, defaultPrefixes = prefixes } = service
   const client = await connectTo(session, cluster, { member })

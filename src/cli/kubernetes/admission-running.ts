@@ -11,7 +11,7 @@ import {
   listedObjects,
   readOnce,
   type AdmissionState,
-  type Finding,
+  type RunningFinding,
   type RunningReport,
 } from '../../daemons/kubernetes/admission/index.js'
 import { table } from '../columns.js'
@@ -116,7 +116,7 @@ export function runningLines(report: RunningReport): readonly string[] {
   ]
 }
 
-const remedies: Partial<Record<Finding['reason'], string>> = {
+const remedies: Partial<Record<RunningFinding['reason'], string>> = {
   'not-approved': 'not-approved: run `countersign gate IMAGE --for TARGET`.',
   revoked: 'revoked: deploy another version.',
   tag: 'tag: have its digest approved, and deploy it as IMAGE@DIGEST.',
@@ -127,7 +127,7 @@ const remedies: Partial<Record<Finding['reason'], string>> = {
 const head = ['NAMESPACE', 'TARGET', 'REASON', 'PODS', 'WORKLOADS', 'IMAGE OR MESSAGE']
 const workloadsShownMax = 2
 
-function section(title: string, findings: readonly Finding[]): readonly string[] {
+function section(title: string, findings: readonly RunningFinding[]): readonly string[] {
   if (findings.length === 0) return []
   const { findingsShownMax } = admissionLimits
   const more = findings.length - findingsShownMax
@@ -139,7 +139,7 @@ function section(title: string, findings: readonly Finding[]): readonly string[]
   ]
 }
 
-function rowOf(finding: Finding): readonly string[] {
+function rowOf(finding: RunningFinding): readonly string[] {
   const { namespace, target, reason, until, pods, workloads, image, digests, message } = finding
   const more = workloads.length - workloadsShownMax
   return [

@@ -7,7 +7,7 @@ interface Column {
   readonly start: number
 }
 
-export interface Table {
+export interface TerminalTable {
   readonly head: readonly Column[]
   readonly rows: readonly (readonly string[])[]
   /** The original lines from `table` in columns.ts, heading first. */
@@ -15,7 +15,7 @@ export interface Table {
 }
 
 /** Parses the table whose heading is at line `start`. A heading has names in capitals, two or more spaces apart. */
-export function tableAt(lines: readonly string[], start: number): Table | undefined {
+export function tableAt(lines: readonly string[], start: number): TerminalTable | undefined {
   const heading = withoutColours(lines[start] ?? '')
   if (!/^ *[A-Z][^a-z]* {2}[A-Z][^a-z]*$/.test(heading)) return undefined
   const head = cellsOf(heading).map(({ text, start }) => ({ name: text, start }))
@@ -55,7 +55,7 @@ function cellsOf(line: string): { readonly text: string; readonly start: number 
 /** Text in a narrower column than this is harder to read than a block. */
 const lastColumnMin = 20
 
-export function fitTable({ head, rows, lines }: Table, columns: number): readonly string[] {
+export function fitTable({ head, rows, lines }: TerminalTable, columns: number): readonly string[] {
   if (lines.every((line) => widthOf(line) <= columns)) return lines
   const start = head.at(-1)?.start ?? 0
   if (columns - start >= lastColumnMin) {

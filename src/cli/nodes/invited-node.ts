@@ -11,7 +11,7 @@ import {
   refuseOtherCluster,
   type KeyRequest,
   type NodeRequest,
-  type ServiceRequests,
+  type AddedNodeRequests,
 } from '../../tasks/provisioning/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { invitationIdOf, signedTermsOf } from '../../client/api/invitations/index.js'
@@ -21,7 +21,7 @@ import { makeInvitation } from '../people/make-invitation.js'
 import type { Session } from '../session.js'
 import { askEach } from './ask-every-node.js'
 
-export interface InvitedNode extends ServiceRequests {
+export interface InvitedNode extends AddedNodeRequests {
   readonly request: NodeRequest
 }
 

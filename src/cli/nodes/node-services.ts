@@ -6,13 +6,13 @@ import { withMember } from '../../tasks/people/index.js'
 import {
   detectorsGroup,
   keyDocument,
-  type ServiceRequests,
+  type AddedNodeRequests,
 } from '../../tasks/provisioning/index.js'
 import { proposeOps } from '../changes/propose-change.js'
 import type { Session } from '../session.js'
 import { proposeAside } from './companions.js'
 
-export interface NodeServices extends ServiceRequests {
+export interface NodeServices extends AddedNodeRequests {
   readonly id: string
   readonly reason: string | undefined
   /** The change that adds the node, unless it is a member already. Its keys must not count without it. */

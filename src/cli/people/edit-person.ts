@@ -7,7 +7,7 @@ import { badInput, usage } from '../../base/failures.js'
 import { addTextOptions, gather, type TextOptions } from '../shared-options.js'
 import { accountOption } from './key-request-file.js'
 import { readAccounts, withAccounts } from '../../tasks/provisioning/index.js'
-import { findPerson, findSponsor, nameOf } from './find-person.js'
+import { findPerson, findSponsor, personName } from './find-person.js'
 import { proposeIdentity, type IdentityPlan } from './propose-identity.js'
 
 interface PersonEdit {
@@ -117,7 +117,7 @@ export function define(command: Command, open: OpenSession): void {
       const isOfAccounts = value === undefined && (account ?? removeAccount) !== undefined
       if (person.status === 'removed' && !isOfAccounts) {
         throw badInput(
-          `${nameOf(person)} was removed, and that cannot be undone.`,
+          `${personName(person)} was removed, and that cannot be undone.`,
           'Add them again with a new id: `countersign invite`.',
         )
       }

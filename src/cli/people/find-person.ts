@@ -37,12 +37,12 @@ export function findPerson({ people, governed }: Governance, text: string): Pers
     `There is no person ${text}.`,
     meant.length === 0
       ? 'See `countersign people`.'
-      : `Did you mean ${meant.map(nameOf).join(' or ')}? See \`countersign people\`.`,
+      : `Did you mean ${meant.map(personName).join(' or ')}? See \`countersign people\`.`,
   )
 }
 
 /** For example `bob (Bob Smith)`. */
-export function nameOf({ id, displayName }: Person): string {
+export function personName({ id, displayName }: Person): string {
   return displayName === id ? id : `${id} (${displayName})`
 }
 

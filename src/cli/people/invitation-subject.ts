@@ -10,11 +10,11 @@ import {
   addsOnlyTrialKey,
   invitationLimits,
   programIn,
-  type Program,
-  type Terms,
+  type InvitedProgram,
+  type InvitationTerms,
 } from '../../client/api/invitations/index.js'
 import { readNodes, type Governance } from '../../client/changes/governed-documents.js'
-import { groupNamed, nameOf } from './find-person.js'
+import { groupNamed, personName } from './find-person.js'
 import { parsePrefixes } from './invited-prefixes.js'
 import { usesOf } from './key-request-file.js'
 import {
@@ -35,7 +35,7 @@ export interface InvitationOptions extends ProgramOptions {
   readonly page?: string
 }
 
-type Subject = Pick<Terms, 'adds' | 'id' | 'groups' | 'program' | 'replaces'>
+type Subject = Pick<InvitationTerms, 'adds' | 'id' | 'groups' | 'program' | 'replaces'>
 
 /** Refuses options that contradict each other, before any node is asked. */
 export function invitedId(person: string | undefined, options: InvitationOptions): string {
@@ -171,13 +171,13 @@ function newKey(found: Governance, known: Person, options: InvitationOptions): S
   const { id, kind, status } = known
   if (status === 'removed') {
     throw badInput(
-      `${nameOf(known)} was removed, and an id cannot be used again.`,
+      `${personName(known)} was removed, and an id cannot be used again.`,
       'Choose another id.',
     )
   }
   if ((options.group ?? options.kind) !== undefined || hasAgentFields(options)) {
     throw badInput(
-      `The person ${nameOf(known)} already exists.`,
+      `The person ${personName(known)} already exists.`,
       `For a different person, choose another id. To give ${id} another key: countersign invite ${id}`,
     )
   }
@@ -191,7 +191,7 @@ function newKey(found: Governance, known: Person, options: InvitationOptions): S
 function programOf(
   person: Pick<Person, 'id' | 'kind' | 'sponsor' | 'scope' | 'quota'>,
   uses: string | undefined,
-): { readonly program?: Program } {
+): { readonly program?: InvitedProgram } {
   if (person.kind === 'human') {
     if (uses === undefined) return {}
     throw usage('--uses is only for services.', 'Add --kind service.')

@@ -6,7 +6,7 @@ import {
   addCommand,
   invitationIdOf,
   signedTermsOf,
-  type Terms,
+  type InvitationTerms,
 } from '../../client/api/invitations/index.js'
 import { defaultCaKeyFile } from '../../tasks/provisioning/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -143,7 +143,11 @@ async function addsToService(
   return true
 }
 
-async function canPropose(session: Session, { adds }: Terms, options: Options): Promise<boolean> {
+async function canPropose(
+  session: Session,
+  { adds }: InvitationTerms,
+  options: Options,
+): Promise<boolean> {
   if (!options.wait || !canConfirm(session)) return false
   if (adds !== 'node') return true
   if (await exists(session.resolve(options.caKey ?? defaultCaKeyFile(session.directory))))

@@ -14,7 +14,7 @@ import {
   closedSecretsText,
   findClosedSecrets,
   type ClosedSecret,
-  type Reader,
+  type SecretReader,
 } from '../sealing/closed-secrets.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -35,7 +35,10 @@ interface Checked {
   readonly warnings: readonly string[]
 }
 
-export async function checkInvitedPrefixes(session: Session, reader: Reader): Promise<Checked> {
+export async function checkInvitedPrefixes(
+  session: Session,
+  reader: SecretReader,
+): Promise<Checked> {
   const { name, prefixes } = reader
   checkPrefixes(prefixes)
   const client = await session.client()
@@ -57,8 +60,8 @@ export async function checkInvitedPrefixes(session: Session, reader: Reader): Pr
 
 const clashesNamedMax = 20
 
-/** Throws if a unit would refuse the values. Returns a warning for each pair that only a unit can compare. */
-function checkClashes({ name, prefixes }: Reader, entries: readonly EntryView[]): string[] {
+/** Throws if a replica would refuse the values. Returns a warning for each pair that only a replica can compare. */
+function checkClashes({ name, prefixes }: SecretReader, entries: readonly EntryView[]): string[] {
   const values = new Map(
     entries.map(({ path, content }) => [path, content.kind === 'sealed' ? '' : content.value]),
   )

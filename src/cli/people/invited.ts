@@ -11,7 +11,7 @@ import {
   isSignedBy,
   openRequest,
   type OpenedRequest,
-  type Terms,
+  type InvitationTerms,
 } from '../../client/api/invitations/index.js'
 import { readKey } from '../../tasks/people/index.js'
 import type { Session } from '../session.js'
@@ -33,7 +33,7 @@ export interface InvitedRequest extends OpenedRequest {
   readonly inviter: string
 }
 
-type Subject = Pick<Terms, 'adds' | 'id'>
+type Subject = Pick<InvitationTerms, 'adds' | 'id'>
 
 export const codeOption = (): Option =>
   fingerprintOption('take the request with this fingerprint, of those that `join` handed in')

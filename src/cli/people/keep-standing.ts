@@ -3,7 +3,7 @@ import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { findStoppedStanding, type Effects } from '../../tasks/people/index.js'
 import type { Session } from '../session.js'
-import { asDue, type Due } from '../standing/due.js'
+import { asDue, type DueStanding } from '../standing/due.js'
 import { proposeRenewals, renewalLines, type Renewal } from '../standing/renew.js'
 import { escapeLine } from '../terminal-text.js'
 
@@ -53,9 +53,9 @@ export async function stoppedStandingTexts(
 async function findStopped(
   session: Session,
   { changeId, after, losers }: Removal,
-): Promise<readonly Due[]> {
+): Promise<readonly DueStanding[]> {
   const [client, { genesis }] = [await session.client(), await session.cluster()]
-  const due: Due[] = []
+  const due: DueStanding[] = []
   for (const view of await findStoppedStanding(client, genesis, { after, losers })) {
     const why = `Change ${shortId(changeId)} would stop the standing approval ${escapeLine(view.name)}.`
     due.push(await asDue(client, view, why))

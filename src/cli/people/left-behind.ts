@@ -2,7 +2,7 @@
 import type { Governed } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
-import type { Terms } from '../../client/api/invitations/index.js'
+import type { InvitationTerms } from '../../client/api/invitations/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { canSign, isOpenInvitation, subjectText, type Effects } from '../../tasks/people/index.js'
 import type { Session } from '../session.js'
@@ -14,16 +14,16 @@ interface Ending {
   readonly command: string | null
 }
 
-export interface LeftBehind {
+export interface LeftByPerson {
   readonly changes: readonly (Pick<ChangeView, 'changeId' | 'title' | 'state'> & Ending)[]
-  readonly invitations: readonly (Terms & Ending)[]
+  readonly invitations: readonly (InvitationTerms & Ending)[]
 }
 
 export async function findLeftBehind(
   session: Session,
   before: Governed,
   { after, endedKeys, signedWithEnded }: Effects,
-): Promise<LeftBehind> {
+): Promise<LeftByPerson> {
   const records = await Promise.all(endedKeys.map(({ keyId }) => readRecords(session, { keyId })))
   return {
     changes: signedWithEnded.map(({ change, effect }) => ({
@@ -39,7 +39,7 @@ export async function findLeftBehind(
   }
 }
 
-export function leftBehindLines({ changes, invitations }: LeftBehind): readonly string[] {
+export function leftBehindLines({ changes, invitations }: LeftByPerson): readonly string[] {
   const section = (title: string, lines: readonly string[]): readonly string[] =>
     lines.length === 0 ? [] : [title, ...lines, '']
   const ending = ({ command }: Ending): string =>

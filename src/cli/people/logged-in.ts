@@ -8,7 +8,7 @@ import {
   type OpenedLoginRequest,
 } from '../../client/api/invitations/index.js'
 import { loadLoginCheck } from '../../client/changes/index.js'
-import { accountsOfLogin, type Confirmed } from '../../domain/logins/index.js'
+import { accountsOfLogin, type ConfirmedLogin } from '../../domain/logins/index.js'
 import type { Session } from '../session.js'
 import { plainCode } from './invited.js'
 
@@ -28,7 +28,7 @@ export async function findLoggedIn(
   )
   if (waiting.length === 0) return undefined
   const { verifyLogin } = await loadLoginCheck()
-  const confirmed = new Map<string, OpenedLoginRequest & Confirmed>()
+  const confirmed = new Map<string, OpenedLoginRequest & ConfirmedLogin>()
   const expired: OpenedLoginRequest[] = []
   let refusal: CountersignError | undefined
   for (const request of waiting) {

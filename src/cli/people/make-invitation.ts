@@ -21,7 +21,7 @@ import {
   addsScopedService,
   type ClusterPins,
   type MemberInvitation,
-  type Terms,
+  type InvitationTerms,
 } from '../../client/api/invitations/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import { readGovernance, readNodes } from '../../client/changes/governed-documents.js'
@@ -206,7 +206,7 @@ function print(
   }
 }
 
-function sendText(terms: Terms): string {
+function sendText(terms: InvitationTerms): string {
   const { adds, id, program } = terms
   if (isForHuman(terms)) return `Send ${id} the line, or the link for a passkey. Send it privately.`
   if (adds === 'node')
@@ -221,7 +221,7 @@ function sendText(terms: Terms): string {
     : text
 }
 
-function warningOf(terms: Terms): string | undefined {
+function warningOf(terms: InvitationTerms): string | undefined {
   const { adds, id, groups, replaces } = terms
   if (replaces !== undefined) {
     return `${id} has a key already, and the new one cannot open what was sealed for it. For a second machine, copy the identity file and use --read-only.`

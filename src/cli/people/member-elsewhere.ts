@@ -8,7 +8,7 @@ import { knownClusters, type KnownCluster } from '../known-clusters.js'
 import type { Session } from '../session.js'
 import type { SharedOptions } from '../shared-options.js'
 import { escapeLine, escapeSentence, shellWord } from '../terminal-text.js'
-import { nameOf } from './find-person.js'
+import { personName } from './find-person.js'
 
 interface OtherCluster {
   readonly cluster: string
@@ -47,7 +47,7 @@ export async function findMemberElsewhere(
       }
       return outcome.result.map(
         (one) =>
-          `${escapeLine(nameOf(one))} is still a member of ${cluster}. If that is the same person: countersign person remove ${one.id} --cluster ${shellWord(cluster)}`,
+          `${escapeLine(personName(one))} is still a member of ${cluster}. If that is the same person: countersign person remove ${one.id} --cluster ${shellWord(cluster)}`,
       )
     }),
     json: outcomes.map((one) => ({

@@ -24,7 +24,7 @@ import {
 } from '../../tasks/provisioning/index.js'
 import type { TextOptions } from '../shared-options.js'
 import { keysByPurpose } from '../../tasks/people/index.js'
-import { findPerson, nameOf, refuseKnownKey, shortKeyId } from './find-person.js'
+import { findPerson, personName, refuseKnownKey, shortKeyId } from './find-person.js'
 import { findInvited, type InvitedRequest, type RequestChoice } from './invited.js'
 import { findLoggedIn } from './logged-in.js'
 import { proposeIdentity } from './propose-identity.js'
@@ -60,7 +60,7 @@ export async function proposeNewKey(
     const { id } = person
     if (person.status === 'removed') {
       throw badInput(
-        `${nameOf(person)} was removed.`,
+        `${personName(person)} was removed.`,
         'Add them again with a new id: `countersign invite`.',
       )
     }

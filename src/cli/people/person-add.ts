@@ -14,7 +14,7 @@ import { readGovernance, putKey, putPerson } from '../../client/changes/governed
 import { accountOption } from './key-request-file.js'
 import { keyDocument, withAccounts, type KeyRequest } from '../../tasks/provisioning/index.js'
 import { gather, addTextOptions, type TextOptions } from '../shared-options.js'
-import { groupNamed, nameOf, refuseKnownKey } from './find-person.js'
+import { groupNamed, personName, refuseKnownKey } from './find-person.js'
 import { acknowledgeText, compareCodeText, readKeyRequest, type KeySource } from './new-key.js'
 import { idleAgentWarning } from './rights.js'
 import { codeOption, findInvited } from './invited.js'
@@ -151,12 +151,12 @@ function alreadyExists(person: Person, { keyId }: KeyRequest): CountersignError 
   const { id, status } = person
   if (status === 'removed') {
     return badInput(
-      `${nameOf(person)} was removed, and an id cannot be used again.`,
+      `${personName(person)} was removed, and an id cannot be used again.`,
       'Choose another id.',
     )
   }
   return badInput(
-    `The person ${nameOf(person)} already exists.`,
+    `The person ${personName(person)} already exists.`,
     `To give ${id} the key ${shortId(keyId)}: countersign key add ${id} --key-file <file>. For a different person, choose another id.`,
   )
 }

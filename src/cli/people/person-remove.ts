@@ -15,7 +15,7 @@ import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
 import type { Governance } from '../../client/changes/governed-documents.js'
 import { proposeIdentity } from './propose-identity.js'
-import { findPerson, findSponsor, nameOf } from './find-person.js'
+import { findPerson, findSponsor, personName } from './find-person.js'
 import { findMemberElsewhere } from './member-elsewhere.js'
 import { handOver } from './hand-over.js'
 import { escapeLine } from '../terminal-text.js'
@@ -32,7 +32,10 @@ export function define(command: Command, open: OpenSession): void {
         const person = findPerson(found, text)
         if (person.status === 'removed') {
           session.output.note((await findMemberElsewhere(session, person)).lines)
-          throw badInput(`${nameOf(person)} was already removed.`, 'There is nothing to do here.')
+          throw badInput(
+            `${personName(person)} was already removed.`,
+            'There is nothing to do here.',
+          )
         }
         const readers = await readerListsOf(client, person.id)
         const author = (await session.signer()).person

@@ -16,10 +16,10 @@ import { timeText } from '../../base/time-text.js'
 import type { KeyStanding } from '../../domain/queries/index.js'
 
 export const acts = ['propose', 'approve', 'veto', 'rollback', 'emergency', 'ratify'] as const
-export type Act = (typeof acts)[number]
+export type GovernedAct = (typeof acts)[number]
 
 interface Obstacle {
-  readonly stops: readonly Act[]
+  readonly stops: readonly GovernedAct[]
   /** What is wrong, and the next step. Not escaped. */
   readonly text: string
 }
@@ -27,9 +27,9 @@ interface Obstacle {
 export interface PathRights {
   /** A glob of a rule, or of an AI agent's scope. */
   readonly paths: string
-  readonly may: readonly Act[]
+  readonly may: readonly GovernedAct[]
   /** What the rules allow, but an obstacle stops. */
-  readonly notYet: readonly Act[]
+  readonly notYet: readonly GovernedAct[]
 }
 
 export interface Holder {
@@ -41,8 +41,8 @@ export interface Holder {
   readonly hasKey: boolean
 }
 
-const deciding: readonly Act[] = ['approve', 'veto', 'rollback', 'ratify']
-const approving: readonly Act[] = ['approve', 'ratify']
+const deciding: readonly GovernedAct[] = ['approve', 'veto', 'rollback', 'ratify']
+const approving: readonly GovernedAct[] = ['approve', 'ratify']
 
 /** Returns one row for each glob, with all rules that cover it taken together. */
 export function rightsOf(
@@ -97,7 +97,7 @@ function allowedActs(
   path: string,
   rules: readonly EffectiveRule[],
   urgent: readonly EffectiveRule[],
-): readonly Act[] {
+): readonly GovernedAct[] {
   const author = {
     author: person,
     ...(person.sponsor !== undefined && { sponsor: person.sponsor }),
@@ -110,7 +110,7 @@ function allowedActs(
   const approve = rules.some(({ rule }) =>
     [rule, rule.risk?.medium, rule.risk?.high].some((tier) => isIn(tier?.need ?? [])),
   )
-  const allowed: Readonly<Record<Act, boolean>> = {
+  const allowed: Readonly<Record<GovernedAct, boolean>> = {
     propose: proposes(rules),
     approve,
     veto: rules.some(({ rule }) => isIn(rule.veto ?? [])),

@@ -11,7 +11,7 @@ import { knownClusters } from '../known-clusters.js'
 import { fact } from '../present/review.js'
 import type { Session } from '../session.js'
 import { escapeLine, escapeSentence, shortPath, type Style } from '../terminal-text.js'
-import { acts, rightsOf, type Act, type Holder, type PathRights } from './rights.js'
+import { acts, rightsOf, type GovernedAct, type Holder, type PathRights } from './rights.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -107,7 +107,7 @@ function keyText(keyId: string, { key }: Holder): string {
   return `${shortId(keyId)} (${key.uses.join(', ')}${kind === undefined ? '' : `; ${kind}`})`
 }
 
-const headings: Readonly<Record<Act, string>> = {
+const headings: Readonly<Record<GovernedAct, string>> = {
   propose: 'PROPOSE',
   approve: 'APPROVE',
   veto: 'VETO',

@@ -9,7 +9,7 @@ import {
   type Genesis,
   type Governed,
   type PolicyDocument,
-  type Signal,
+  type Metric,
 } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { counted } from '../../base/wording.js'
@@ -169,17 +169,17 @@ async function watchRemarks(
 ): Promise<readonly PolicyRemark[]> {
   if (policy.rules.every(({ bake }) => bake?.watch === undefined)) return []
   const { value: entries } = await client.list('/sys/signals/')
-  const signals = new Map(documentsIn('signal', entries).map((signal) => [signal.name, signal]))
+  const metrics = new Map(documentsIn('signal', entries).map((metric) => [metric.name, metric]))
   return policy.rules.flatMap(({ id, bake }) =>
     (bake?.watch ?? []).flatMap((name) => {
-      const message = signalWarning(name, signals.get(name))
+      const message = metricWarning(name, metrics.get(name))
       return message === null ? [] : [{ rule: id, field: 'bake.watch', message }]
     }),
   )
 }
 
-function signalWarning(name: string, signal: Signal | undefined): string | null {
-  if (signal === undefined) return `there is no metric ${name}: define it at /sys/signals/${name}`
-  if (signal.sources.length > 1) return null
+function metricWarning(name: string, metric: Metric | undefined): string | null {
+  if (metric === undefined) return `there is no metric ${name}: define it at /sys/signals/${name}`
+  if (metric.sources.length > 1) return null
   return `${name} has only one source: that source alone controls what the nodes see`
 }

@@ -19,13 +19,13 @@ export function printedPolicy(name: string, index: number, policy: Json): string
   return [`# /sys/policies/${escapeLine(name)}, index ${index}`, ...lines.map(revealingJson)]
 }
 
-export interface Origin {
+export interface PolicyOrigin {
   readonly name: string
   readonly index: number
 }
 
 /** Returns the policies that were printed into this text. */
-export function originsIn(text: string): readonly Origin[] {
+export function originsIn(text: string): readonly PolicyOrigin[] {
   const headers = text.matchAll(/^# \/sys\/policies\/([a-z0-9-]+), index (\d+)$/gm)
   return Array.from(headers, ([, name = '', index]) => ({ name, index: Number(index) }))
 }
@@ -37,7 +37,7 @@ export function originsIn(text: string): readonly Origin[] {
 export async function checkOrigin(
   { client, output }: Session,
   name: string,
-  { document, origin }: { readonly document: Json; readonly origin?: Origin | undefined },
+  { document, origin }: { readonly document: Json; readonly origin?: PolicyOrigin | undefined },
 ): Promise<void> {
   if (origin === undefined) return
   const reader = await client()

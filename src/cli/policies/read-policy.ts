@@ -8,12 +8,12 @@ import { plainWords } from '../../domain/wording/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { badInput, failure, usage } from '../../base/failures.js'
 import { parseDocumentText, policyAsSigned, readTextFile } from '../../domain/formats/index.js'
-import { originsIn, type Origin } from './printed-policy.js'
+import { originsIn, type PolicyOrigin } from './printed-policy.js'
 
 interface PolicyFile {
   readonly document: Json
   /** Set if `policy show` printed the file. */
-  readonly origin: Origin | undefined
+  readonly origin: PolicyOrigin | undefined
 }
 
 /** Reads a policy in the form that is signed, without checking it. The file is read once, because it may be a pipe. */

@@ -14,7 +14,7 @@ import {
   valueAt,
 } from '../../domain/formats/index.js'
 import type { Json } from '../../core/signing/index.js'
-import type { Stored } from './schema-subjects.js'
+import type { StoredSubjects } from './schema-subjects.js'
 
 interface Given {
   readonly value: Json
@@ -25,7 +25,7 @@ interface Given {
 export async function readGiven(
   file: string,
   document: SchemaDocument,
-  { files, values }: Stored,
+  { files, values }: StoredSubjects,
 ): Promise<Given> {
   const isChart = defaultsOf(document.schema) !== undefined
   const proposing = {

@@ -23,7 +23,7 @@ export interface CheckedValue {
   readonly value: Json
 }
 
-export interface Stored {
+export interface StoredSubjects {
   readonly values: readonly CheckedValue[]
   readonly files: readonly StoredFile[]
   readonly sealed: number
@@ -33,7 +33,10 @@ export interface Stored {
 /** A sealed value is undefined. */
 type Values = Map<string, Json | undefined>
 
-export async function findStored(session: Session, document: SchemaDocument): Promise<Stored> {
+export async function findStored(
+  session: Session,
+  document: SchemaDocument,
+): Promise<StoredSubjects> {
   const all = await readUnder(session, document.paths)
   const globs = fileGlobsOf(document)
   const isChart = defaultsOf(document.schema) !== undefined

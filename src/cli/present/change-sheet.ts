@@ -29,7 +29,7 @@ import type {
   IncidentView,
   RelatedChange,
 } from '../../domain/queries/index.js'
-import type { OpenChange, UnitsOfChange } from '../../client/changes/index.js'
+import type { OpenChange, ReplicasOfChange } from '../../client/changes/index.js'
 import { openReport } from '../../client/api/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
@@ -41,14 +41,7 @@ import { stragglerLines } from './stragglers.js'
 import { checkSection } from './checks.js'
 import { conversationLines, pathCommentLines } from './conversation.js'
 import { explanationLines, ratificationLines, stateText } from './state.js'
-import {
-  codeLines,
-  fact,
-  headLines,
-  joinSections,
-  reviewLines,
-  type DecisionWord,
-} from './review.js'
+import { codeLines, fact, headLines, joinSections, reviewLines, type ReviewWord } from './review.js'
 import { diffLines, namesOf } from './diff.js'
 import { pathsInFiles, type FileNotes } from './file.js'
 import { relatedChangeLines } from './related.js'
@@ -72,16 +65,16 @@ interface SheetOptions {
 }
 
 interface Options extends SheetOptions {
-  readonly word: DecisionWord
+  readonly word: ReviewWord
   readonly person: string
   /** The changes whose sheets stand above this one. */
   readonly above?: readonly OpenChange[]
 }
 
 /** These decisions undo or hold a change, so its risk is not what the signer accepts. */
-const retreats: ReadonlySet<DecisionWord> = new Set(['rollback', 'withdraw', 'pause', 'revoke'])
+const retreats: ReadonlySet<ReviewWord> = new Set(['rollback', 'withdraw', 'pause', 'revoke'])
 
-export function decisionSheet(found: OpenChange & UnitsOfChange, options: Options): string[] {
+export function decisionSheet(found: OpenChange & ReplicasOfChange, options: Options): string[] {
   const { word, person, style, nowMs, detail } = options
   const { change, reviewed, moved } = found
   const isStaged = change.rollout !== undefined
@@ -181,10 +174,10 @@ function splitApprovers(
   }
 }
 
-function waiverLines(found: OpenChange & UnitsOfChange, style: Style, nowMs: number): string[] {
+function waiverLines(found: OpenChange & ReplicasOfChange, style: Style, nowMs: number): string[] {
   const { change } = found
   const needs = waiverNeedsText(change) ?? []
-  return [unitLines(found, style, nowMs), '', style.bold(waiverText(change)), needs].flat()
+  return [replicaLines(found, style, nowMs), '', style.bold(waiverText(change)), needs].flat()
 }
 
 /** Shown last, because the values above it are the ones that the rollback replaces. */
@@ -206,7 +199,7 @@ function rollbackWriteLines(
 }
 
 type ShownChange = OpenChange &
-  UnitsOfChange & {
+  ReplicasOfChange & {
     readonly incident?: IncidentView | undefined
     readonly related?: readonly RelatedChange[]
   }
@@ -283,7 +276,7 @@ function stateLines(
       incident?.trigger !== undefined &&
       fact('cause', causeText(incident, change.changeId)),
     running !== undefined && fact('', style.yellow(running)),
-    unitLines(found, style, nowMs),
+    replicaLines(found, style, nowMs),
     state === 'OPEN' && openDeadline !== undefined && fact('open until', timeText(openDeadline)),
     isOpen(change) && useDeadline !== undefined && fact('activate by', timeText(useDeadline)),
   ])
@@ -298,7 +291,11 @@ function titled(title: string, lines: readonly string[]): string[] {
   return lines.length === 0 ? [] : [title, ...lines]
 }
 
-function unitLines({ adoption, recovered }: UnitsOfChange, style: Style, nowMs: number): string[] {
+function replicaLines(
+  { adoption, recovered }: ReplicasOfChange,
+  style: Style,
+  nowMs: number,
+): string[] {
   const recovery = recovered === undefined ? [] : fact('recovered', recovered)
   if (adoption === undefined) return recovery
   const waitsFor = waitsForText(adoption)
@@ -324,13 +321,13 @@ function promotionLines(
   { style, nowMs, detail }: SheetOptions,
 ): string[] {
   return (change.sources ?? []).flatMap((source) => {
-    const units = sourceUnits?.find(({ changeId }) => changeId === source.changeId)
+    const replicas = sourceUnits?.find(({ changeId }) => changeId === source.changeId)
     const head = `Promoted from change ${escapeLine(shortId(source.changeId))}`
     const facts = [
       ...stoodSentences(source, timeText),
-      ...(units === undefined
+      ...(replicas === undefined
         ? []
-        : [`Its replicas now: ${adoptionLine(units, { style, nowMs })}`]),
+        : [`Its replicas now: ${adoptionLine(replicas, { style, nowMs })}`]),
     ]
     const title = source.title === change.title ? '' : ` ${quotedText(source.title)}`
     return detail === 'brief'

@@ -7,11 +7,11 @@ import type { EntryContent } from '../../core/state-machine/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine } from '../terminal-text.js'
 
-export type Content = EntryContent | { readonly kind: 'deleted' }
+export type PresentedContent = EntryContent | { readonly kind: 'deleted' }
 
 export { contentLine }
 
-export function contentLines(content: Content): string[] {
+export function contentLines(content: PresentedContent): string[] {
   return content.kind === 'value' || content.kind === 'detached'
     ? valueLines(content.value)
     : [contentLine(content)]

@@ -34,7 +34,7 @@ import { isOfCheck } from '../../domain/checks/index.js'
 import { isShownAsDiff } from '../../domain/changes/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { contentLine, type Content } from './content.js'
+import { contentLine, type PresentedContent } from './content.js'
 import { differenceLines, goneLine, sentenceLines } from './diff-rows.js'
 import { fileLines, writtenFileLines, type FileNotes } from './file.js'
 import { releaseLines } from './release.js'
@@ -213,7 +213,7 @@ function unverifiedLines({ path, after }: ShownDiff, why: string, style: Style):
   return [...differenceLines(style.yellow(`~ ${escapeLine(path)}`), whole, style), warning]
 }
 
-function linesOf(content: Content | undefined): string[] {
+function linesOf(content: PresentedContent | undefined): string[] {
   if (content === undefined) return []
   return 'value' in content ? fieldLines(content.value) : [exactLine(content)]
 }

@@ -9,15 +9,15 @@ import {
   signatoryText,
   type questions,
   type ShownSignatory,
-  type Term,
+  type SignedTerm,
 } from '../../domain/review/index.js'
 import { plainText } from '../../domain/wording/index.js'
 import { trialWarning, type ShownTrial } from '../../domain/trials/index.js'
 import { startWarningGist } from '../../domain/risk/index.js'
-import type { Reason } from '../../domain/risk/models/index.js'
+import type { FeatureReason } from '../../domain/risk/models/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import type { DiffView } from '../../domain/queries/index.js'
-import type { Deployment, Reviewed } from '../../client/changes/index.js'
+import type { RequestedDeployment, Reviewed } from '../../client/changes/index.js'
 import { momentText } from '../../domain/formats/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine, escapeLines, flatLines, type Style } from '../terminal-text.js'
@@ -75,7 +75,7 @@ export function headLines(
 }
 
 /** The diff has the readers of a sealed value and its fingerprint, but does not say that it holds JSON. */
-const isInDiff = ({ kind }: Term): boolean => kind === 'sealed-text'
+const isInDiff = ({ kind }: SignedTerm): boolean => kind === 'sealed-text'
 
 function writeLines(
   reviewed: Reviewed,
@@ -130,20 +130,20 @@ export function termLines(reviewed: Reviewed): string[] {
   return factLines(termsOf(reviewed))
 }
 
-function termsOf({ body, targetTitle, deploymentRisk }: Reviewed): Term[] {
+function termsOf({ body, targetTitle, deploymentRisk }: Reviewed): SignedTerm[] {
   const deploymentNotes = deploymentRisk === undefined ? [] : [codeRiskTerm(deploymentRisk)]
   const context = { body, timeText, momentText, targetTitle, deploymentNotes }
   return [...originTerms(context), ...conditionTerms(context)]
 }
 
-function factLines(terms: readonly Term[]): string[] {
+function factLines(terms: readonly SignedTerm[]): string[] {
   return terms.flatMap(({ name, lines }) =>
     lines.flatMap((line, at) => fact(at === 0 ? name : '', plainText(line))),
   )
 }
 
 /** Puts all stages into the line of the first. */
-export function joinStages(terms: readonly Term[]): Term[] {
+export function joinStages(terms: readonly SignedTerm[]): SignedTerm[] {
   const later = terms.filter(({ kind }) => kind === 'later-stage')
   const rest = later.map(({ lines }) => [', then to ', lines])
   return terms
@@ -159,7 +159,7 @@ export function signatoryLines(
   return fact('you sign as', signatoryText(signatory, clusterName, timeText))
 }
 
-export function commentLines(word: DecisionWord, comment: string | undefined): string[] {
+export function commentLines(word: ReviewWord, comment: string | undefined): string[] {
   return comment === undefined
     ? []
     : fact(word === 'reject' ? 'your reason' : 'comment', `"${escapeLine(comment)}"`)
@@ -192,7 +192,11 @@ export function textLines(name: string, text: string): string[] {
   return [...fact(name, first), ...rest.map((line) => `${' '.repeat(14)}${line}`)]
 }
 
-function codeRiskTerm({ chancePpm, reasons, isShallow }: NonNullable<Deployment['risk']>): Term {
+function codeRiskTerm({
+  chancePpm,
+  reasons,
+  isShallow,
+}: NonNullable<RequestedDeployment['risk']>): SignedTerm {
   const percent = (chancePpm / 10_000).toFixed(0)
   const lines = [
     `${percent} % of similar code changes caused a bug in other projects`,
@@ -202,18 +206,18 @@ function codeRiskTerm({ chancePpm, reasons, isShallow }: NonNullable<Deployment[
   return { name: 'code risk', lines }
 }
 
-function reasonText({ meaning, valueMilli, logOddsMilli }: Reason): string {
+function reasonText({ meaning, valueMilli, logOddsMilli }: FeatureReason): string {
   const value = Number((valueMilli / 1000).toPrecision(3))
   return `${logOddsMilli > 0 ? 'higher' : 'lower'}: ${meaning} = ${value}`
 }
 
-export type DecisionWord = keyof typeof questions
+export type ReviewWord = keyof typeof questions
 
 export interface PromptedChange extends RiskGist {
   readonly title: string
   readonly warnings?: readonly string[] | undefined
   readonly trials?: readonly ShownTrial[]
-  /** Says that units fail with the values that it promotes. */
+  /** Says that replicas fail with the values that it promotes. */
   readonly sourceFailure?: string | undefined
 }
 
@@ -245,7 +249,7 @@ function questionOf(action: string, changes: readonly PromptedChange[]): string 
 }
 
 const wording: Readonly<
-  Record<DecisionWord | 'end' | 'suspend', readonly [verb: string, tail: string]>
+  Record<ReviewWord | 'end' | 'suspend', readonly [verb: string, tail: string]>
 > = {
   approve: ['Approve', ''],
   reject: ['Reject', ''],

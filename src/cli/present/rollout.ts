@@ -4,13 +4,13 @@ import { shortId } from '../../base/short-id.js'
 import {
   curedText,
   forecastTexts,
-  isExplainedByUnits,
+  isExplainedByReplicas,
   nextStagePhrase,
   rolloutPhrase,
   selectionText,
   stageText,
   waiverNeedsText,
-  type RolloutProgress,
+  type ShownProgress,
 } from '../../domain/rollouts/words/index.js'
 import {
   describeRollback,
@@ -46,7 +46,7 @@ interface Options {
   readonly detail?: Detail
 }
 
-export function rolloutText(rollout: RolloutProgress, { style, nowMs }: Options): string {
+export function rolloutText(rollout: ShownProgress, { style, nowMs }: Options): string {
   return colouredText(rolloutPhrase(rollout, nowMs), style)
 }
 
@@ -76,10 +76,10 @@ export function rolloutLines(
   const isUncertain = usual !== undefined && (rollout.until ?? 0) > options.nowMs
   const isBrief = options.detail === 'brief'
   // The node that answers may be content with the replicas, while too few others are.
-  const isToldByUnits =
+  const isToldByReplicas =
     options.adoption !== undefined && (state !== 'held' || options.adoption.waitsFor !== undefined)
   const unexplained = holds
-    .filter((hold) => !(isToldByUnits && isExplainedByUnits(hold)))
+    .filter((hold) => !(isToldByReplicas && isExplainedByReplicas(hold)))
     .filter((hold) => !isBrief || hold !== usual || (rollout.until ?? Infinity) <= options.nowMs)
   const waiving = waiver?.floor.have === 0 ? undefined : waiverNeedsText(change)
   const cured = curedText(rollout)

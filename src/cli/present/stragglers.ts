@@ -4,7 +4,7 @@ import type { Straggler } from '../../domain/rollouts/index.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
 
-/** Lists units with their reporter and whole reason. Any key can report, so the reporter tells whom to believe. */
+/** Lists replicas with their reporter and whole reason. Any key can report, so the reporter tells whom to believe. */
 export function stragglerLines(stragglers: readonly Straggler[]): string[] {
   return table(
     ['REPLICA', 'STATE', 'SINCE', 'REPORTER', 'REASON'],

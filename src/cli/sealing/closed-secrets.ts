@@ -16,11 +16,11 @@ export interface ClosedSecret {
   readonly services: readonly Id[]
 }
 
-export type Reader = Pick<ServiceRecord, 'name' | 'prefixes' | 'recipient'>
+export type SecretReader = Pick<ServiceRecord, 'name' | 'prefixes' | 'recipient'>
 
 /** A value with an external key is left out, because no command can seal it again. */
 export function findClosedSecrets(
-  { name, recipient = '' }: Reader,
+  { name, recipient = '' }: SecretReader,
   entries: readonly EntryView[],
 ): readonly ClosedSecret[] {
   const mark = recipientMark(recipient)

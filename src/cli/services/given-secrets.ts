@@ -3,14 +3,14 @@ import type { Path } from '../../core/approval/index.js'
 import { usage } from '../../base/failures.js'
 import type { Json } from '../../core/signing/index.js'
 import { secretTypeOf } from '../../tasks/file-sync/index.js'
-import type { Secret } from '../../tasks/service-lifecycle/index.js'
+import type { CopiedSecret } from '../../tasks/service-lifecycle/index.js'
 import { parseSealPlaces, readSecret } from '../sealing/seal-ops.js'
 import type { Session } from '../session.js'
 
 /** Returns the secrets by their old paths. One that was a number or a list stays one. */
 export async function readGivenSecrets(
   session: Session,
-  secrets: readonly Secret[],
+  secrets: readonly CopiedSecret[],
   options: readonly string[],
 ): Promise<ReadonlyMap<Path, Uint8Array | Json>> {
   const given = new Map<Path, Uint8Array | Json>()

@@ -1,4 +1,4 @@
-/** One service: a block for each environment, and then its units. */
+/** One service: a block for each environment, and then its replicas. */
 import { definedFields } from '../../base/defined-fields.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
@@ -10,10 +10,10 @@ import {
   cellFacts,
   environmentText,
   needsAttention,
-  unitArtifactText,
-  unitStateText,
-  unitStateTones,
-  unitValuesPhrase,
+  replicaArtifactText,
+  replicaStateText,
+  replicaStateTones,
+  replicaValuesPhrase,
 } from '../../domain/services/index.js'
 import { quotedText, wordText } from '../../domain/rollouts/words/index.js'
 import { switchWarning } from '../../domain/changes/index.js'
@@ -23,7 +23,7 @@ import type {
   ServiceDetail,
   ServiceRow,
   ServiceSwitch,
-  ServiceUnit,
+  ServiceReplica,
   SettingDifference,
 } from '../../domain/queries/index.js'
 import type { Json } from '../../core/signing/index.js'
@@ -40,10 +40,10 @@ type Shown = Pick<Output, 'style' | 'detail'>
 
 export function serviceLines(service: ServiceDetail, output: Shown, nowMs: number): Lines {
   const { style, detail } = output
-  const units = detail === 'whole' ? service.units : service.units.slice(0, briefMax.units)
-  const hasVersions = units.some(({ artifact }) => artifact !== undefined)
-  const versionOf = (unit: ServiceUnit): string => unitArtifactText(unit, service)
-  const unlisted = service.unitsTotal - units.length
+  const replicas = detail === 'whole' ? service.units : service.units.slice(0, briefMax.units)
+  const hasVersions = replicas.some(({ artifact }) => artifact !== undefined)
+  const versionOf = (replica: ServiceReplica): string => replicaArtifactText(replica, service)
+  const unlisted = service.unitsTotal - replicas.length
   return [
     service.cells.map((cell, at) => [
       at > 0 && '',
@@ -51,14 +51,16 @@ export function serviceLines(service: ServiceDetail, output: Shown, nowMs: numbe
       factLines(service, cell, output, nowMs),
       renewalLines(cell, nowMs),
     ]),
-    units.length > 0 && '',
+    replicas.length > 0 && '',
     table(
       ['REPLICA', 'ENVIRONMENT', 'STATE', 'SINCE', ...(hasVersions ? ['VERSION'] : []), 'VALUES'],
-      units.map((unit) => unitRow(unit, hasVersions ? [versionOf(unit)] : [], style, nowMs)),
+      replicas.map((replica) =>
+        replicaRow(replica, hasVersions ? [versionOf(replica)] : [], style, nowMs),
+      ),
     ),
     unlisted > 0 &&
       `${counted(unlisted, 'more replica')} not shown. Find one with --replica TEXT${detail === 'whole' ? '' : ', or add --verbose'}.`,
-    reasonLines(units),
+    reasonLines(replicas),
   ]
 }
 
@@ -104,8 +106,8 @@ function differenceLines(
   return [shown.map((text) => fact('', text)), more > 0 && fact('', `and ${more} more`)]
 }
 
-function unitRow(
-  one: ServiceUnit,
+function replicaRow(
+  one: ServiceReplica,
   version: readonly string[],
   style: Style,
   nowMs: number,
@@ -114,16 +116,16 @@ function unitRow(
   return [
     wordText(unit),
     environmentText(environment),
-    style[colours[unitStateTones[state]]](unitStateText(state)),
+    style[colours[replicaStateTones[state]]](replicaStateText(state)),
     distanceText(Math.min(since, nowMs), nowMs),
     ...version,
-    plainText(unitValuesPhrase(one)) || '-',
+    plainText(replicaValuesPhrase(one)) || '-',
   ]
 }
 
 /** Replicas mostly fail alike, so each reason is shown once. */
-function reasonLines(units: readonly ServiceUnit[]): Lines {
-  const lines = [...groupedBy(units, ({ why = '' }) => why)]
+function reasonLines(replicas: readonly ServiceReplica[]): Lines {
+  const lines = [...groupedBy(replicas, ({ why = '' }) => why)]
     .filter(([why]) => why !== '')
     .map(([why, some]) => `${firstFew(some, 2, ({ unit }) => wordText(unit))}: ${quotedText(why)}`)
   return lines.length > 0 && ['', lines]

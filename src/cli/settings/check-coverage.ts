@@ -11,7 +11,7 @@ import { escapeLine } from '../terminal-text.js'
 
 type Place = Pick<Unread, 'line' | 'lastLine'> & { readonly name?: string }
 
-export interface Coverage {
+export interface CheckCoverage {
   /** A known-good file has these keys with the same values. */
   readonly same: readonly FileSetting[]
   /** The known-good files have these keys, with other values. */
@@ -21,7 +21,7 @@ export interface Coverage {
   readonly unread: readonly (Unread & Place)[]
 }
 
-export function coverageOf(file: ConfigurationFile, known: KnownGood): Coverage {
+export function coverageOf(file: ConfigurationFile, known: KnownGood): CheckCoverage {
   const accepted = new Map<string, Set<string>>()
   for (const { name, text } of known.files.flat())
     accepted.set(name, (accepted.get(name) ?? new Set<string>()).add(text))
@@ -51,7 +51,7 @@ function unreadIn({ name, text, lastLine }: FileSetting): string | undefined {
     : undefined
 }
 
-export function coverageLines(coverage: Coverage, knownGood: number): readonly string[] {
+export function coverageLines(coverage: CheckCoverage, knownGood: number): readonly string[] {
   const { same, differing, unmatched, unread } = coverage
   const lines = [
     knownGood > 0 &&

@@ -10,7 +10,7 @@ import {
   type Choosing,
   type Conflict,
   type Doubt,
-  type Side,
+  type SyncSide,
   type SpellingDoubt,
   type Traced,
 } from '../../tasks/file-sync/index.js'
@@ -45,10 +45,10 @@ export function choosingOf(
     ...useCluster.map((name) => ({ name, side: 'cluster' as const })),
   ]
   /** An import plans again after a race, and must not repeat its questions. */
-  const answers = new Map<string, Side>()
+  const answers = new Map<string, SyncSide>()
   return {
     sidesAmong(compared) {
-      const sides = new Map<string, Side>()
+      const sides = new Map<string, SyncSide>()
       for (const { name, side } of named) {
         const place = asFolder(findCompared(name, below, compared))
         if ((sides.get(place) ?? side) !== side)
@@ -82,7 +82,7 @@ async function askForSide(
   { output, environment }: Session,
   alike: readonly Conflict[],
   secrets: ReadonlySet<string>,
-): Promise<Side> {
+): Promise<SyncSide> {
   const diff = maskSecrets(
     maskSealed(
       alike.flat().map(({ item }) => item),

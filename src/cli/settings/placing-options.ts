@@ -5,7 +5,7 @@ import {
   conversionsOf,
   leftOutLines,
   readSettings,
-  type LeftOut,
+  type LeftOutFile,
   type Placing,
   type Setting,
 } from '../../tasks/file-sync/index.js'
@@ -61,9 +61,9 @@ export async function readPlace(
   place: string,
   placing: Placing,
   output: Pick<Session['output'], 'note'> = session.output,
-): Promise<{ readonly settings: readonly Setting[]; readonly leftOut: readonly LeftOut[] }> {
+): Promise<{ readonly settings: readonly Setting[]; readonly leftOut: readonly LeftOutFile[] }> {
   const { environment, resolve } = session
-  const leftOut: LeftOut[] = []
+  const leftOut: LeftOutFile[] = []
   const settings = await readSettings(place === '-' ? place : resolve(place), placing, leftOut, {
     ...(place === '-' && { stdin: environment.stdin }),
     warn: (line) => {

@@ -21,7 +21,7 @@ import { explanationLines } from '../present/state.js'
 import { escapeLine, plainStyle } from '../terminal-text.js'
 import { trialLines } from '../present/trials.js'
 
-export interface ReportOptions {
+export interface PullRequestReportOptions {
   /** The address of a node's page. */
   readonly page?: string | undefined
   /** Lines of plain text that come first. */
@@ -34,7 +34,7 @@ export interface ReportOptions {
 /** Each of the four short blocks may take this much. The difference takes the rest. */
 const blockBytesMax = 6000
 
-export function changeReport(found: OpenChange, options: ReportOptions = {}): Report {
+export function changeReport(found: OpenChange, options: PullRequestReportOptions = {}): Report {
   const { change, reviewed } = found
   const { page, inFiles, notes = [], nowMs = Date.now() } = options
   const id = shortId(change.changeId)

@@ -12,7 +12,7 @@ import {
 } from '../../tasks/pull-requests/index.js'
 import { accessOf } from '../access.js'
 import { ciRunOf } from '../deployments/ci-run.js'
-import { Progress } from '../deployments/progress.js'
+import { DeploymentProgress } from '../deployments/progress.js'
 import { createLog } from '../output.js'
 import { signatoryLines, proposalQuestion } from '../present/review.js'
 import type { Session } from '../session.js'
@@ -85,7 +85,7 @@ function jobDialog(session: Session): JobDialog {
     describe: (found, notes, inFiles) =>
       changeReport(found, { notes, inFiles, ...(page !== '' && { page }) }),
     beginWait() {
-      const progress = new Progress(log, () => environment.wallMs())
+      const progress = new DeploymentProgress(log, () => environment.wallMs())
       const { stop, done } = session.abortOnInterrupt()
       return {
         signal: stop.signal,

@@ -10,7 +10,7 @@ import type { StandingView } from '../../domain/queries/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 
-export interface Due {
+export interface DueStanding {
   readonly view: StandingView
   /** Sentences that are safe to print. */
   readonly text: string
@@ -22,10 +22,10 @@ export async function findDue(
   session: Session,
   views: readonly StandingView[],
   read: ReadOptions = {},
-): Promise<readonly Due[]> {
+): Promise<readonly DueStanding[]> {
   const client = await session.client()
   const nowMs = session.environment.wallMs()
-  const due: Due[] = []
+  const due: DueStanding[] = []
   for (const view of views) {
     const warning = standingWarning(view, nowMs)
     if (warning === undefined) continue
@@ -45,7 +45,7 @@ export async function asDue(
   view: StandingView,
   why: string,
   read: ReadOptions = {},
-): Promise<Due> {
+): Promise<DueStanding> {
   const path = standingPathOf(view.name)
   const { value: rows } = await client.listChanges({ ...read, states: openStates, prefix: path })
   const open = rows.find(({ paths }) => paths.includes(path))
@@ -63,7 +63,7 @@ export async function findDueFor(
   session: Session,
   person: Id,
   local: boolean,
-): Promise<readonly Due[]> {
+): Promise<readonly DueStanding[]> {
   const read = { local, deadlineMs: session.eachNodeMs }
   const list = await standingIfKnown(await session.client(), read)
   const own = (list?.approvals ?? []).filter(({ people, approvers, maySuspend }) =>

@@ -25,7 +25,7 @@ import { signingLines } from '../present/signing.js'
 import type { Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
-import { findDue, type Due } from './due.js'
+import { findDue, type DueStanding } from './due.js'
 
 /** A renewal has either `changeId` or `error`. */
 export interface Renewal {
@@ -61,7 +61,7 @@ export async function renewDue(session: Session, texts: TextOptions): Promise<vo
 /** One that the nodes refuse does not stop the others. */
 export async function proposeRenewals(
   session: Session,
-  due: readonly Due[],
+  due: readonly DueStanding[],
   { title, reason }: TextOptions,
 ): Promise<readonly Renewal[]> {
   const { output } = session

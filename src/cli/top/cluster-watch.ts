@@ -82,7 +82,7 @@ export class ClusterWatch {
       nodes,
       perSecond: this.#rates.perSecond(),
       incidents: this.#incidents,
-      changes: this.#changes.map((summary): WaitingChange => {
+      changes: this.#changes.map((summary): WatchedWaitingChange => {
         return { summary, missing: this.#explained.get(summary.changeId)?.missing ?? null }
       }),
       problem: this.#problem?.code ?? null,
@@ -153,7 +153,7 @@ export interface PolledNode {
   readonly problem: string | null
 }
 
-export interface WaitingChange {
+export interface WatchedWaitingChange {
   readonly summary: ChangeListed
   /** What blocks the change. Null until it has been read. */
   readonly missing: string | null
@@ -162,7 +162,7 @@ export interface WaitingChange {
 export interface ClusterSnapshot {
   readonly nodes: readonly PolledNode[]
   readonly perSecond: Counts | null
-  readonly changes: readonly WaitingChange[]
+  readonly changes: readonly WatchedWaitingChange[]
   readonly incidents: readonly IncidentSummary[]
   /** The error code if changes and incidents could not be refreshed. */
   readonly problem: string | null

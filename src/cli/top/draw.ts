@@ -15,9 +15,9 @@ import {
   newestStatus,
   type PolledNode,
   type ClusterSnapshot,
-  type WaitingChange,
+  type WatchedWaitingChange,
 } from './cluster-watch.js'
-import type { Sort, View } from './view.js'
+import type { Sort, TopView } from './view.js'
 
 export interface Viewport {
   readonly rows: number
@@ -26,7 +26,7 @@ export interface Viewport {
   readonly nowMs: number
 }
 
-export function drawTop(snapshot: ClusterSnapshot, view: View, viewport: Viewport): string[] {
+export function drawTop(snapshot: ClusterSnapshot, view: TopView, viewport: Viewport): string[] {
   const { rows, columns, style } = viewport
   const lines = view.page === null ? clusterLines(snapshot, view, viewport) : pageLines(view, rows)
   const shown = lines.slice(0, rows - 1).map((line) => cut(line, columns))
@@ -37,7 +37,7 @@ export function drawTop(snapshot: ClusterSnapshot, view: View, viewport: Viewpor
 /** Has no height limit, for `--once` or a pipe. */
 export function printedLines(
   snapshot: ClusterSnapshot,
-  view: View,
+  view: TopView,
   viewport: Omit<Viewport, 'rows'>,
 ): string[] {
   return clusterLines(snapshot, view, { ...viewport, rows: Infinity })
@@ -45,25 +45,25 @@ export function printedLines(
 
 export function shownChanges(
   { changes }: ClusterSnapshot,
-  { filter }: View,
-): readonly WaitingChange[] {
+  { filter }: TopView,
+): readonly WatchedWaitingChange[] {
   return changes.filter(({ summary: { changeId, title, author, paths } }) =>
     [changeId, title, author, ...paths].some((text) => has(text, filter)),
   )
 }
 
-function pageLines({ page, scrolled }: View, rows: number): readonly string[] {
+function pageLines({ page, scrolled }: TopView, rows: number): readonly string[] {
   return (page ?? []).slice(scrolled, scrolled + rows - 1)
 }
 
-function keysText({ page, isTyping, filter, sort }: View): string {
+function keysText({ page, isTyping, filter, sort }: TopView): string {
   if (isTyping) return `filter: ${escapeLine(filter)}_   enter: apply   esc: clear`
   if (page !== null) return 'up, down, space: scroll   esc: back'
   const filtered = filter === '' ? '/ filter' : `filter: ${escapeLine(filter)} (esc: clear)`
   return `q quit   s sort: ${sort}   up, down, enter: open   ${filtered}`
 }
 
-function clusterLines(snapshot: ClusterSnapshot, view: View, viewport: Viewport): string[] {
+function clusterLines(snapshot: ClusterSnapshot, view: TopView, viewport: Viewport): string[] {
   const { style, nowMs } = viewport
   const newest = newestStatus(snapshot)
   const nodes = nodeLines(snapshot, view, style)
@@ -116,7 +116,7 @@ function headLines(snapshot: ClusterSnapshot, { style, nowMs }: Viewport): strin
   ]
 }
 
-function nodeLines(snapshot: ClusterSnapshot, { filter, sort }: View, style: Style): string[] {
+function nodeLines(snapshot: ClusterSnapshot, { filter, sort }: TopView, style: Style): string[] {
   const leader = leaderStatus(snapshot)
   const newest = newestStatus(snapshot)
   const links = new Map(leader?.peers.map((peer) => [peer.nodeId, peer]))
@@ -187,8 +187,8 @@ function orders(lagOf: (node: PolledNode) => number): Readonly<Record<Sort, Orde
 const titleColumnsMax = 40
 
 function changeLines(
-  changes: readonly WaitingChange[],
-  { selected }: View,
+  changes: readonly WatchedWaitingChange[],
+  { selected }: TopView,
   { rows, style, nowMs }: Viewport,
 ): string[] {
   const chosen =

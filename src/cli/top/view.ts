@@ -1,7 +1,7 @@
 const nextSort = { name: 'lag', lag: 'role', role: 'name' } as const
 export type Sort = keyof typeof nextSort
 
-export interface View {
+export interface TopView {
   readonly sort: Sort
   /** Show only nodes and changes that contain this text. */
   readonly filter: string
@@ -14,7 +14,7 @@ export interface View {
   readonly scrolled: number
 }
 
-export const firstView: View = {
+export const firstView: TopView = {
   sort: 'name',
   filter: '',
   isTyping: false,
@@ -31,13 +31,13 @@ export interface Key {
 }
 
 export interface KeyResult {
-  readonly view: View
+  readonly view: TopView
   readonly action?: 'quit' | 'open'
 }
 
 /** `ids` are the changes on the screen, and `pageRows` is the height of a page. */
 export function press(
-  view: View,
+  view: TopView,
   { name, text }: Key,
   on: { readonly ids: readonly string[]; readonly pageRows: number },
 ): KeyResult {
@@ -61,14 +61,14 @@ export function press(
   }
 }
 
-function editFilter(view: View, { name, text }: Key): View {
+function editFilter(view: TopView, { name, text }: Key): TopView {
   if (name === 'return') return { ...view, isTyping: false }
   if (name === 'escape') return { ...view, isTyping: false, filter: '' }
   if (name === 'backspace') return { ...view, filter: view.filter.slice(0, -1) }
   return { ...view, filter: view.filter + text }
 }
 
-function scrollPage(view: View, page: readonly string[], name: string, rows: number): View {
+function scrollPage(view: TopView, page: readonly string[], name: string, rows: number): TopView {
   const steps = { up: -1, down: 1, pageup: -rows, pagedown: rows, space: rows } as const
   if (Object.hasOwn(steps, name)) {
     const scrolled = view.scrolled + steps[name as keyof typeof steps]

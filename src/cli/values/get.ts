@@ -109,7 +109,7 @@ function refuseIdleOptions({ format, identity, name }: Options): void {
   if (name !== undefined && format !== 'configmap') throw usage('--name needs --format configmap.')
 }
 
-/** Returns who runs the latest write of the path, or undefined if no unit reports. */
+/** Returns who runs the latest write of the path, or undefined if no replica reports. */
 async function adoptionOf(
   entry: EntryView,
   ask: () => Promise<Adoption | undefined>,

@@ -3,7 +3,7 @@ import { epochStartIndex } from '../../core/approval/index.js'
 import { earlyEndText } from '../../domain/wording/index.js'
 import { differenceLine, flagLine } from '../../domain/review/index.js'
 import type { HistoryView } from '../../domain/queries/index.js'
-import { contentLine, writerText, type Content } from '../present/content.js'
+import { contentLine, writerText, type PresentedContent } from '../present/content.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { countOption } from '../shared-options.js'
@@ -66,7 +66,7 @@ async function showPathHistory(
     at: await timeOfWrite(client, write, local),
   }))
   const services = (await readServiceNames(client, local))([path])
-  // The last write before the period may have reached further units within it.
+  // The last write before the period may have reached further replicas within it.
   const candidates = all.slice(0, limit).filter((_, at) => (all[at - 1]?.at ?? from) >= from)
   const explained = await mapInGroups(candidates, async (write) => ({
     ...write,
@@ -124,7 +124,7 @@ async function stagesOf(
   { changeId, author }: HistoryView,
   reasons: Reasons,
 ): Promise<readonly StageStart[] | undefined> {
-  // Rollbacks, restores and genesis have no author, and reach all units at once.
+  // Rollbacks, restores and genesis have no author, and reach all replicas at once.
   if (author === '') return undefined
   const { rollout } = await reasons.ofChange(changeId)
   return rollout?.moves.map(({ stage, at }) => ({ number: stage + 1, of: rollout.stages, at }))
@@ -136,8 +136,8 @@ const shortLengthMax = 36
 /** The written value is always shown whole. */
 function valueLines(
   path: string,
-  before: Content | undefined,
-  after: Content,
+  before: PresentedContent | undefined,
+  after: PresentedContent,
   difference: string,
 ): string[] {
   const is = contentLine(after)

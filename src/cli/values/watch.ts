@@ -37,7 +37,7 @@ export function define(command: Command, open: OpenSession): void {
       const isLocal = options.local === true
       const client = await connect({ proven: options.proven === true, local: isLocal })
       const { consumer } = options
-      // Without --unit, the whole service counts as one rollout unit.
+      // Without --unit, the whole service counts as one rollout replica.
       const reader = readerOf({ ...(consumer !== undefined && { unit: consumer }), ...options })
       let isBroken = false
       session.environment.runAs('stream')

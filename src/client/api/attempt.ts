@@ -9,9 +9,9 @@ import {
 import { CountersignError, type ErrorDetails } from '../../base/errors.js'
 import { decodeRefusal, refusalTrailer, traceparentHeader } from '../../wire/index.js'
 
-export type Outcome =
+export type AttemptOutcome =
   | { readonly kind: 'answered'; readonly bytes: Uint8Array }
-  | { readonly kind: 'failed'; readonly error: Failure }
+  | { readonly kind: 'failed'; readonly error: AttemptFailure }
 
 export interface AttemptOptions {
   readonly address: string
@@ -30,7 +30,7 @@ export function attempt(
   path: string,
   bytes: Buffer,
   options: AttemptOptions,
-): Promise<Outcome> {
+): Promise<AttemptOutcome> {
   const metadata = new Metadata()
   if (options.traceparent !== undefined) metadata.set(traceparentHeader, options.traceparent)
   if (options.readToken !== undefined) metadata.set('authorization', `Bearer ${options.readToken}`)
@@ -64,13 +64,13 @@ export function asIs(bytes: Buffer): Buffer {
   return bytes
 }
 
-export type Failure =
+export type AttemptFailure =
   /** The node answered with an error. */
   | { readonly kind: 'refused'; readonly error: CountersignError }
   /** No answer arrived. `wasSent` is false only if the node certainly never saw the request. */
   | { readonly kind: 'lost'; readonly wasSent: boolean; readonly error: CountersignError }
 
-export function failureOf(error: ServiceError, address: string): Failure {
+export function failureOf(error: ServiceError, address: string): AttemptFailure {
   const refused = refusalIn(error.metadata)
   if (refused !== undefined) return { kind: 'refused', error: refused }
   const detail = error.details === '' ? error.message : error.details
@@ -113,7 +113,7 @@ function wasNeverSent(detail: string): boolean {
   )
 }
 
-export function lost(address: string, detail: string, wasSent: boolean): Failure {
+export function lost(address: string, detail: string, wasSent: boolean): AttemptFailure {
   if (!wasSent && hasExpired(detail)) {
     const error = new CountersignError(
       'CERTIFICATE_MISFIT',
@@ -149,7 +149,7 @@ function refusedAs(
   message: string,
   cause: ServiceError,
   details: ErrorDetails = {},
-): Failure {
+): AttemptFailure {
   return { kind: 'refused', error: new CountersignError(code, message, { cause, details }) }
 }
 

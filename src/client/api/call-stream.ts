@@ -14,7 +14,14 @@ import {
   type StreamedAnswer,
   type StreamedCall,
 } from '../../wire/index.js'
-import { asIs, attempt, lost, onAbort, type AttemptOptions, type Outcome } from './attempt.js'
+import {
+  asIs,
+  attempt,
+  lost,
+  onAbort,
+  type AttemptOptions,
+  type AttemptOutcome,
+} from './attempt.js'
 
 /** A stream is opened after this many calls in a row, each at most `quietMs` after the previous one. */
 export const busyCalls = 8
@@ -29,7 +36,7 @@ const window = 256
 
 const method = callsMethods.stream
 
-export class Caller {
+export class StreamCaller {
   readonly #client: Client
   #stream: CallStream | null = null
   #callsInRow = 0
@@ -41,7 +48,7 @@ export class Caller {
     this.#client = client
   }
 
-  async attempt(path: string, bytes: Buffer, options: AttemptOptions): Promise<Outcome> {
+  async attempt(path: string, bytes: Buffer, options: AttemptOptions): Promise<AttemptOutcome> {
     const sinceMs = performance.now()
     const fits = isStreamed(path) && bytes.length <= streamedBytesMax
     // A call with its own read token cannot use the stream, whose calls all have the same reader.
@@ -89,7 +96,7 @@ export class Caller {
 
 interface Pending {
   readonly options: AttemptOptions
-  readonly settle: (outcome: Outcome | null) => void
+  readonly settle: (outcome: AttemptOutcome | null) => void
 }
 
 class CallStream {
@@ -134,7 +141,7 @@ class CallStream {
   }
 
   /** Sends a call on the stream. Resolves to null if it had no effect and must be repeated as a separate call. */
-  carry(path: string, request: Buffer, options: AttemptOptions): Promise<Outcome | null> {
+  carry(path: string, request: Buffer, options: AttemptOptions): Promise<AttemptOutcome | null> {
     this.#lastNumber += 1
     const number = this.#lastNumber
     const call = { number, method: path, request, traceparent: options.traceparent ?? '' }
@@ -149,7 +156,7 @@ class CallStream {
       const stopListening = onAbort(options.signal, () => {
         this.#settle(number, failed(options, 'the call was cancelled', true))
       })
-      const settle = (outcome: Outcome | null): void => {
+      const settle = (outcome: AttemptOutcome | null): void => {
         clearTimeout(timer)
         stopWaiting?.()
         stopListening()
@@ -202,7 +209,7 @@ class CallStream {
     }
   }
 
-  #settle(number: number, outcome: Outcome | null): void {
+  #settle(number: number, outcome: AttemptOutcome | null): void {
     const pending = this.#pending.get(number)
     if (pending === undefined) return
     this.#pending.delete(number)
@@ -211,13 +218,13 @@ class CallStream {
   }
 }
 
-function outcomeOf({ response, refusal, declined }: StreamedAnswer): Outcome | null {
+function outcomeOf({ response, refusal, declined }: StreamedAnswer): AttemptOutcome | null {
   if (declined) return null
   if (refusal === undefined) return { kind: 'answered', bytes: response }
   const error = CountersignError.fromRefusal(refusal)
   return { kind: 'failed', error: { kind: 'refused', error } }
 }
 
-function failed({ address }: AttemptOptions, why: string, wasSent: boolean): Outcome {
+function failed({ address }: AttemptOptions, why: string, wasSent: boolean): AttemptOutcome {
   return { kind: 'failed', error: lost(address, why, wasSent) }
 }

@@ -7,13 +7,13 @@ import { toBuffer } from '../../base/bytes.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { writeTraceparent, type Method } from '../../wire/index.js'
-import type { Failure } from './attempt.js'
+import type { AttemptFailure } from './attempt.js'
 import type { Connections } from './connections.js'
 import type { LeaderSearch, LeaderProbe } from './leader.js'
 import { isClockSkew, isPrivateCluster } from './read-token.js'
 import type { ClientTracing } from './types.js'
 
-export interface Attempts {
+export interface CallAttempts {
   readonly connections: Connections
   readonly search: LeaderSearch
   readonly backoffMs: { readonly min: number; readonly max: number }
@@ -52,7 +52,7 @@ const largeRequestBytes = 64 * 1024
 export const hintMs = 1000
 
 export async function callUntilAnswered<Request, Response>(
-  attempts: Attempts,
+  attempts: CallAttempts,
   method: Method<Request, Response>,
   request: Request,
   plan: CallPlan,
@@ -69,7 +69,7 @@ export async function callUntilAnswered<Request, Response>(
 }
 
 async function callAsReader<Request, Response>(
-  { connections, search, backoffMs, leaderProbe }: Attempts,
+  { connections, search, backoffMs, leaderProbe }: CallAttempts,
   method: Method<Request, Response>,
   request: Request,
   plan: CallPlan,
@@ -196,7 +196,7 @@ function addressFor(plan: CallPlan, search: LeaderSearch): string {
  * without this, or a starting fleet would multiply the handshakes of nodes that are only busy.
  */
 async function passOverSilent(
-  { connections, search }: Pick<Attempts, 'connections' | 'search'>,
+  { connections, search }: Pick<CallAttempts, 'connections' | 'search'>,
   due: string,
   plan: CallPlan,
   waitMs: number,
@@ -239,7 +239,10 @@ export function cancelled(): CountersignError {
 }
 
 /** The backoff grows with each round over the addresses. */
-export function backoffOf({ backoffMs, search }: Pick<Attempts, 'backoffMs' | 'search'>): Backoff {
+export function backoffOf({
+  backoffMs,
+  search,
+}: Pick<CallAttempts, 'backoffMs' | 'search'>): Backoff {
   return new Backoff({
     minMs: backoffMs.min,
     maxMs: backoffMs.max,
@@ -271,7 +274,7 @@ export class FailureLog {
     return this.#answer === null && addresses.every((address) => this.#mismatches.has(address))
   }
 
-  failed(address: string, failure: Failure): void {
+  failed(address: string, failure: AttemptFailure): void {
     const { kind, error } = failure
     this.#mismatches.delete(address)
     if (kind === 'refused') {

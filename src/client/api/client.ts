@@ -17,14 +17,14 @@ import {
   invitationsMethods,
   newRequestId,
   requestIdOf,
-  signalsMethods,
+  metricsMethods,
   trialsMethods,
   type Method,
   type Review,
 } from '../../wire/index.js'
 import { checkArgument } from './arguments/check-argument.js'
 import * as forms from './arguments/forms.js'
-import { callUntilAnswered, traced, type Attempts, type CallPlan } from './calls.js'
+import { callUntilAnswered, traced, type CallAttempts, type CallPlan } from './calls.js'
 import { Connections } from './connections.js'
 import { inflateSet } from './inflate.js'
 import { LeaderSearch, LeaderProbe } from './leader.js'
@@ -95,15 +95,15 @@ export function openClient(options: ConnectOptions): OpenedClient {
   const search = new LeaderSearch(addressesNow)
   const { leader } = options
   if (leader !== undefined && search.isGiven(leader)) search.hinted(leader, 0)
-  const attempts: Attempts = {
+  const attempts: CallAttempts = {
     connections,
     search,
     backoffMs: options.backoffMs ?? defaults.backoffMs,
     leaderProbe: new LeaderProbe({ connections, search, closed: closing.signal }),
   }
-  // The leader has no room for a connection from every unit. Leases use their own, which a resting unit can close.
+  // The leader has no room for a connection from every replica. Leases use their own, which a resting replica can close.
   let leaseConnections: Connections | undefined
-  const leasing = (): Attempts => ({
+  const leasing = (): CallAttempts => ({
     ...attempts,
     connections: (leaseConnections ??= new Connections(options)),
   })
@@ -348,7 +348,7 @@ export function openClient(options: ConnectOptions): OpenedClient {
       }),
 
     watch(watchOptions) {
-      // Without a `reader`, staged rollouts treat the whole service as one unit, as the nodes do.
+      // Without a `reader`, staged rollouts treat the whole service as one replica, as the nodes do.
       const { consumer, reader = options.reader ?? (consumer ? { unit: consumer } : undefined) } =
         watchOptions
       return watch({
@@ -383,10 +383,10 @@ export function openClient(options: ConnectOptions): OpenedClient {
     },
 
     signals: (address, { name, samples, ...callOptions } = {}) =>
-      ask(signalsMethods.list, { name: name ?? '', samples: samples ?? 0 }, address, callOptions),
+      ask(metricsMethods.list, { name: name ?? '', samples: samples ?? 0 }, address, callOptions),
     postSamples: (address, { envelope }, callOptions) =>
       // Not treated as a write, because the node ignores repeated samples.
-      ask(signalsMethods.post, envelope, address, callOptions),
+      ask(metricsMethods.post, envelope, address, callOptions),
 
     async report(report, callOptions) {
       // Not treated as a write, because a repeated report changes nothing.

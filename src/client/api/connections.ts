@@ -18,7 +18,7 @@ import { caches } from '../../base/caches.js'
 import { CountersignError } from '../../base/errors.js'
 import { encodeRefusal, readerHeader, readNotCounted, refusalTrailer } from '../../wire/index.js'
 import { onAbort, refusalIn } from './attempt.js'
-import { Caller } from './call-stream.js'
+import { StreamCaller } from './call-stream.js'
 import { IdleWatch } from './idle-watch.js'
 import { isClockSkew, ReadTokens, TokenClocks } from './read-token.js'
 import { tunnelledClient } from './tunnelled-client.js'
@@ -70,7 +70,7 @@ export class Connections {
   #tokens: ReadTokens | undefined
   #identified: Promise<boolean> | undefined
   readonly #clients = new Map<string, Client>()
-  readonly #callers = new WeakMap<Client, Caller>()
+  readonly #callers = new WeakMap<Client, StreamCaller>()
   readonly #idleWatches = new WeakMap<Client, IdleWatch>()
   readonly #openedAtMs = new WeakMap<Client, number>()
   /** By host and CA. A node that is down is dialled again and again, and a TLS context is much of that cost. */
@@ -126,10 +126,10 @@ export class Connections {
     })())
   }
 
-  callerOn(client: Client): Caller {
+  callerOn(client: Client): StreamCaller {
     let caller = this.#callers.get(client)
     if (caller === undefined) {
-      caller = new Caller(client)
+      caller = new StreamCaller(client)
       this.#callers.set(client, caller)
     }
     return caller

@@ -12,7 +12,7 @@ import {
   knownValueOf,
   layoutEffects,
   readAround,
-  type Question,
+  type LayoutQuestion,
 } from '../../domain/layouts/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import { withNamedMembers } from './named-members.js'
@@ -164,7 +164,10 @@ async function verifyNeighbours(
     .filter(({ path, isVerified }) => isVerified || !isLayoutPath(path))
 }
 
-async function answer(question: Question, source: DeliverySource): Promise<readonly EntryView[]> {
+async function answer(
+  question: LayoutQuestion,
+  source: DeliverySource,
+): Promise<readonly EntryView[]> {
   if (source.ahead?.question === JSON.stringify(question)) return source.ahead.entries
   if ('prefix' in question) return source.first(question.prefix, question.limit)
   const ask = (node: EntrySource): Promise<readonly EntryView[]> =>

@@ -17,7 +17,12 @@ export {
   ordinaryInsteadText,
   requestOfUndoneRollback,
 } from './proposals/inverse.js'
-export { findLeftOut, leftOutTexts, warnOfLeftOut, type LeftOut } from './proposals/left-out.js'
+export {
+  findLeftOut,
+  leftOutTexts,
+  warnOfLeftOut,
+  type LeftOutWrite,
+} from './proposals/left-out.js'
 export { withUsersKept } from './proposals/kept-users.js'
 export { refuseMalformedFlags } from './proposals/malformed-flags.js'
 export { among, isReordered, mergeOrder } from './proposals/merge-order.js'

@@ -162,7 +162,7 @@ export interface ActionInput extends AboutChange {
 }
 
 export interface StageInput extends AboutChange {
-  /** `waive` asks that the current stage of `change` pass without reports of units. */
+  /** `waive` asks that the current stage of `change` pass without reports of replicas. */
   readonly action: 'pause' | 'resume' | 'waive'
 }
 
@@ -397,7 +397,7 @@ export function composeSamples(
   return composed('samples', { v: 1, clusterId, person, keyId, samples }, [])
 }
 
-/** Composes what units have applied, for `report`. `at` must rise with each report of a `source`. */
+/** Composes what replicas have applied, for `report`. `at` must rise with each report of a `source`. */
 export function composeReport(given: Omit<ReportBody, 'v'>): Composed<ReportBody> {
   const input = checkArgument(forms.report, given, 'input')
   const { clusterId, person, keyId, source, at, everyMs, relays, units } = input

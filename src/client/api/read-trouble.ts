@@ -11,7 +11,7 @@ import type {
   OngoingIncident,
   ServiceDetail,
   ServiceList,
-  ServiceUnit,
+  ServiceReplica,
   StandingView,
 } from '../../domain/queries/index.js'
 import { readPolicies } from './proposals/policies.js'
@@ -21,8 +21,8 @@ import {
   explainTrouble,
   isUnwellCell,
   recentHours,
-  type ChangeFacts,
-  type Circumstances,
+  type TroubleChangeFacts,
+  type TroubleCircumstances,
   type NamedCell,
   type RecentEvent,
   type Trouble,
@@ -41,14 +41,14 @@ export interface TroubleSource extends Pick<CountersignClient, 'get' | 'list'> {
   events(query: { prefix: string; from: Ms; limit: number }): Promise<readonly RecentEvent[]>
 }
 
-export interface TroubleQuery extends Pick<Circumstances, 'person' | 'hasLeader' | 'nowMs'> {
+export interface TroubleQuery extends Pick<TroubleCircumstances, 'person' | 'hasLeader' | 'nowMs'> {
   readonly clusterId: string
   readonly services: ServiceList | undefined
   readonly incidents: readonly OngoingIncident[]
   readonly approvals: readonly StandingView[]
 }
 
-/** Each service and each change makes a node look at all its units. */
+/** Each service and each change makes a node look at all its replicas. */
 const explainedMax = 5
 const changesMax = 3
 const eventsMax = 10
@@ -80,7 +80,7 @@ export async function readTrouble(
 class Reading {
   readonly #source: TroubleSource
   readonly #query: TroubleQuery
-  readonly #changes = new Map<Hex16, Promise<ChangeFacts | undefined>>()
+  readonly #changes = new Map<Hex16, Promise<TroubleChangeFacts | undefined>>()
 
   constructor(source: TroubleSource, query: TroubleQuery) {
     this.#source = source
@@ -120,7 +120,7 @@ class Reading {
     const { service, reads } = subject
     const [events, worstUnit, switches] = await Promise.all([
       ifKnown(() => this.#events(reads)),
-      ifKnown(() => this.#worstUnit(service)),
+      ifKnown(() => this.#worstReplica(service)),
       this.#switches(reads),
     ])
     const ids = await this.#withSuspects(changesInQuestion(subject, events ?? []), reads)
@@ -151,13 +151,13 @@ class Reading {
     return [...ids, ...own.map(({ changeId }) => changeId)]
   }
 
-  #change(changeId: Hex16): Promise<ChangeFacts | undefined> {
+  #change(changeId: Hex16): Promise<TroubleChangeFacts | undefined> {
     const known = this.#changes.get(changeId) ?? ifKnown(() => this.#readChange(changeId))
     this.#changes.set(changeId, known)
     return known
   }
 
-  async #readChange(changeId: Hex16): Promise<ChangeFacts> {
+  async #readChange(changeId: Hex16): Promise<TroubleChangeFacts> {
     const { clusterId, incidents } = this.#query
     const source = this.#source
     const { change, opened } = openChange(await source.change(changeId), { changeId, clusterId })
@@ -184,7 +184,7 @@ class Reading {
       .sort((a, b) => b.index - a.index)
   }
 
-  async #worstUnit(service: NamedCell | undefined): Promise<ServiceUnit | undefined> {
+  async #worstReplica(service: NamedCell | undefined): Promise<ServiceReplica | undefined> {
     if (service === undefined || !isUnwellCell(service)) return undefined
     const { units } = await this.#source.service(service.name)
     return units.find(({ environment }) => environment === service.cell.environment)
@@ -232,7 +232,7 @@ function changesInQuestion(
 async function readCircumstances(
   source: TroubleSource,
   { person, hasLeader, nowMs }: TroubleQuery,
-): Promise<Circumstances> {
+): Promise<TroubleCircumstances> {
   const valueAt = (path: string): Promise<unknown> =>
     ifKnown(async () => valueIn((await source.get(path)).value.content))
   const [rules, groups, author, automation] = await Promise.all([

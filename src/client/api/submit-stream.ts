@@ -18,7 +18,7 @@ import {
   FailureLog,
   waitOf,
   withRequestId,
-  type Attempts,
+  type CallAttempts,
 } from './calls.js'
 import { isClockSkew } from './read-token.js'
 import type { CallOptions, SignedMessage, SubmitResult, SubmitStream } from './types.js'
@@ -42,7 +42,7 @@ interface OpenStream {
 }
 
 export class ReroutingSubmitStream implements SubmitStream {
-  readonly #attempts: Attempts
+  readonly #attempts: CallAttempts
   readonly #closed: AbortSignal
   readonly #deadlineMs: number
   readonly #backoff: Backoff
@@ -55,7 +55,7 @@ export class ReroutingSubmitStream implements SubmitStream {
   #isEnding = false
   #stopSilenceTimer: (() => void) | null = null
 
-  constructor(attempts: Attempts, options: { deadlineMs: number; closed: AbortSignal }) {
+  constructor(attempts: CallAttempts, options: { deadlineMs: number; closed: AbortSignal }) {
     this.#attempts = attempts
     this.#deadlineMs = options.deadlineMs
     this.#closed = options.closed

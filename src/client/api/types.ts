@@ -247,7 +247,7 @@ export interface WatchOptions {
   readonly readMode?: string
   /** The same in full. */
   readonly mode?: ReadMode
-  /** Overrides the client's reader. If neither is set, `consumer` is the unit. */
+  /** Overrides the client's reader. If neither is set, `consumer` is the replica. */
   readonly reader?: Reader
   /**
    * For a cache that serves other readers: a staged change arrives at its activation, and again with each later step of
@@ -372,7 +372,7 @@ export interface CountersignClient {
 
   /** Each service in each environment, trouble first. */
   listServices(options?: ReadOptions): Promise<Read<ServiceList>>
-  /** One service with its units. Rejects with UNKNOWN_SERVICE. */
+  /** One service with its replicas. Rejects with UNKNOWN_SERVICE. */
   getService(query: ServiceQuery & ReadOptions): Promise<Read<ServiceDetail>>
 
   /** Changes that were blamed or rolled back, newest first; fetches further pages automatically. */
@@ -465,18 +465,18 @@ export interface CountersignClient {
     options?: CallOptions,
   ): Promise<readonly SampleOutcome[]>
   /**
-   * Tells any one node or edge what units have applied (docs/reference/unit-reports.md). The report is either signed
+   * Tells any one node or edge what replicas have applied (docs/reference/unit-reports.md). The report is either signed
    * (`composeReport`), or plain and sent with the client's read token. Needs no leader.
    */
   report(report: ReportRequest, options?: CallOptions): Promise<void>
-  /** Asks any one node or edge whether a healthy unit may take new values now (docs/reference/rollout-rules.md#rolling-restarts). */
+  /** Asks any one node or edge whether a healthy replica may take new values now (docs/reference/rollout-rules.md#rolling-restarts). */
   turn(question: TurnQuestion, options?: CallOptions): Promise<Turn>
-  /** Asks the leader which changes a unit should try (docs/reference/protocol.md#trials). It may wait a few seconds for news. */
+  /** Asks the leader which changes a replica should try (docs/reference/protocol.md#trials). It may wait a few seconds for news. */
   leaseTrials(request: LeaseRequest, options?: CallOptions): Promise<LeaseAnswer>
-  /** Offers the leader to run proposed flags over a unit's recent users. It may wait a few seconds for a question. */
+  /** Offers the leader to run proposed flags over a replica's recent users. It may wait a few seconds for a question. */
   simulate(request: SimulateRequest, options?: CallOptions): Promise<SimulateAnswer>
   /**
-   * Returns how many units run each change, as one node knows it. A path stands for the change that last wrote it.
+   * Returns how many replicas run each change, as one node knows it. A path stands for the change that last wrote it.
    * A prefix stands for those that its readers lack, which come first. Changes that were never active are left out.
    */
   adoption(

@@ -13,7 +13,14 @@ import { prefixesIn } from '../../base/prefixes.js'
 import { isReceiptRestricted } from '../../base/refusals/read-texts.js'
 import { configMethods, type WatchResponse } from '../../wire/index.js'
 import { asIs, failureOf } from './attempt.js'
-import { backoffOf, cancelled, retryElsewhere, retryLater, hintMs, type Attempts } from './calls.js'
+import {
+  backoffOf,
+  cancelled,
+  retryElsewhere,
+  retryLater,
+  hintMs,
+  type CallAttempts,
+} from './calls.js'
 import { unproven, type Proofs } from './proofs.js'
 import { isClockSkew } from './read-token.js'
 import { Skipping, type SkippingOptions } from './skipping.js'
@@ -24,7 +31,7 @@ import { inflateReceipt } from './inflate.js'
 const method = configMethods.watch
 
 interface WatchPlan extends SkippingOptions {
-  readonly attempts: Attempts
+  readonly attempts: CallAttempts
   /** Null if the nodes are trusted without proof. */
   readonly proofs: Proofs | null
   readonly silenceMs: number
@@ -179,7 +186,7 @@ async function snapshotPast(
  * hold the watch for the whole time of silence.
  */
 async function nextAddress(
-  { connections, search }: Attempts,
+  { connections, search }: CallAttempts,
   last: string | undefined,
   unverified: ReadonlySet<string>,
   { skipping, signal }: Pick<Following, 'skipping' | 'signal'>,

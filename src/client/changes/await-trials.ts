@@ -1,4 +1,4 @@
-/** Waits briefly for the trials that units are running, so that people see a verdict before they go on. */
+/** Waits briefly for the trials that replicas are running, so that people see a verdict before they go on. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { isOpen } from '../../core/approval/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'

@@ -6,7 +6,7 @@ import type { Json } from '../../core/signing/index.js'
 import type { DeploymentAssessment } from '../../domain/risk/models/index.js'
 
 export interface ChangeRequest extends ProposalRequest {
-  readonly deployment?: Deployment
+  readonly deployment?: RequestedDeployment
   /** The id of a part, which is chosen before it is composed. */
   readonly changeId?: Hex16
   /** The running rollout whose place it takes: an id, or a prefix of one. */
@@ -48,7 +48,7 @@ export function mergeRequests(first: ChangeRequest, second: ChangeRequest): Chan
   }
 }
 
-export interface Deployment {
+export interface RequestedDeployment {
   readonly body: NonNullable<ProposeBody['deploy']>
   /** Absent for a change that was read from the cluster, because the assessment needs the Git clone. */
   readonly risk?: DeploymentAssessment & {

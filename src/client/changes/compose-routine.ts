@@ -46,7 +46,7 @@ export async function composeRoutine(
   }
   const hasOwnPlan = request.stages !== undefined && request.isPlanCopied !== true
   if (stages === undefined || hasOwnPlan) return extension
-  // Values that all units run already need no stages.
+  // Values that all replicas run already need no stages.
   const plain = await composeUnderApproval(
     client,
     { ...request, isUnstaged: true },
@@ -114,7 +114,7 @@ async function composeUnderApproval(
   return { ...(await composeChange(client, request, author, next)), remarks }
 }
 
-/** Choosing a value again matters while it has an end, or while some units have another one. */
+/** Choosing a value again matters while it has an end, or while some replicas have another one. */
 async function isSettled(client: ClusterReads, use: ComposedChange): Promise<boolean> {
   const paths = use.reviewed.diff.map(({ path }) => path)
   const [entries, temporary] = await Promise.all([

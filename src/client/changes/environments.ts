@@ -7,12 +7,12 @@ import type { readPolicies } from '../api/internal.js'
 import { isSameWritten } from '../../domain/differences/index.js'
 
 /** Two prefixes that end with a slash, or two paths. */
-export interface Environments {
+export interface PromotionEnvironments {
   readonly from: string
   readonly to: string
 }
 
-export interface Comparison {
+export interface EnvironmentComparison {
   /** By path under `to`, sorted. `before` is the value there, and `after` the one under `from`. */
   readonly differences: readonly DiffView[]
   readonly same: number
@@ -26,8 +26,8 @@ export interface Comparison {
 /** Compares the latest writes, even those that are still being rolled out. */
 export async function compareEnvironments(
   client: Pick<CountersignClient, 'list'>,
-  { from, to }: Environments,
-): Promise<Comparison> {
+  { from, to }: PromotionEnvironments,
+): Promise<EnvironmentComparison> {
   const [there, here] = await Promise.all([
     client.list(from, { reader: 'tree' }),
     client.list(to, { reader: 'tree' }),
@@ -65,11 +65,11 @@ export function withUsualPromotion(governed: Policies): Policies {
 }
 
 /** Finds both sides of a path or prefix, by the rules with `promote`. It may be given on either side. */
-export function environmentsOf(governed: Policies, place: string): Environments {
+export function environmentsOf(governed: Policies, place: string): PromotionEnvironments {
   const pairs = withUsualPromotion(governed)
     .policies()
     .flatMap(({ document }) => document.rules.flatMap(promotionIn))
-  const sideOf = (side: keyof Environments): Environments[] =>
+  const sideOf = (side: keyof PromotionEnvironments): PromotionEnvironments[] =>
     pairs
       .filter((pair) => place.startsWith(pair[side]))
       .map((pair) => {
@@ -97,6 +97,6 @@ export function environmentsOf(governed: Policies, place: string): Environments 
   )
 }
 
-function promotionIn({ promote }: Rule): readonly Environments[] {
+function promotionIn({ promote }: Rule): readonly PromotionEnvironments[] {
   return promote === undefined ? [] : [promote]
 }

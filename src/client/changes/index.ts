@@ -21,7 +21,7 @@ export {
   secretTextsMessage,
   signedReason,
   type ClusterReads,
-  type LeftOut,
+  type LeftOutWrite,
   type NamedStanding,
   type PreviousVersion,
   type TroubleQuery,
@@ -32,7 +32,7 @@ export {
   mergeRequests,
   type Author,
   type ChangeRequest,
-  type Deployment,
+  type RequestedDeployment,
   type TypedWord,
 } from './change-request.js'
 export { adoptionIfKnown } from './adoption-if-known.js'
@@ -43,7 +43,7 @@ export { composeChange, wholeReason, type ComposedChange } from './compose-chang
 export { isDrillFolder, refuseProductionChange } from './drill.js'
 export { compareEnvironments, environmentsOf } from './environments.js'
 export { findFlagWord, listedValueOf, readFlagFor, withFlagWords } from './flag-words.js'
-export { findPromotable, findPromotionTargets, type Candidate } from './promotable.js'
+export { findPromotable, findPromotionTargets, type PromotionCandidate } from './promotable.js'
 export {
   checkPromotion,
   findOmissions,
@@ -56,7 +56,7 @@ export {
   type WhyKept,
 } from './promotion.js'
 export {
-  type Copies,
+  type RedactedCopies,
   checkRedactable,
   copyText,
   findCopies,
@@ -78,7 +78,7 @@ export {
   type OpenChange,
 } from './read-change.js'
 export { readTimeline, timeOfWrite, type HistoryRequest } from './read-timeline.js'
-export { readUnits, type UnitsOfChange } from './read-units.js'
+export { readReplicas, type ReplicasOfChange } from './read-units.js'
 export {
   deliveredDiff,
   verifiedDiff,

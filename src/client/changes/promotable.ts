@@ -15,7 +15,7 @@ import { readTemporaryValues } from './temporary-values.js'
 
 type Content = EntryView['content'] | undefined
 
-export interface Candidate extends Promotion {
+export interface PromotionCandidate extends Promotion {
   /** The content of the target, and what it would become. */
   readonly before: Content
   readonly after: Content
@@ -41,7 +41,7 @@ export interface Candidate extends Promotion {
 
 export interface Promotable {
   /** A path appears once for each rule that promotes it. */
-  readonly candidates: readonly Candidate[]
+  readonly candidates: readonly PromotionCandidate[]
   /** The paths that no rule promotes. */
   readonly others: readonly Path[]
   readonly change?: OpenedRevision
@@ -63,18 +63,21 @@ export async function findPromotable(
     // The use of a form has an approver, and is a deployment like any other.
     return last.approvers.length === 0
   }
-  const candidates = await mapInGroups(found.candidates, async (one): Promise<Candidate> => {
-    const { path, source, doubt, before, after } = one
-    if (found.change ? found.change.body.lasts !== undefined : temporary.has(source))
-      return { ...one, doubt: 'temporary' }
-    if (doubt !== undefined || [path, source].includes(given) || isSameWritten(before, after))
-      return one
-    const isKept =
-      temporary.has(path) ||
-      (before !== undefined && (await isChosen(path))) ||
-      (!found.change && (await isChosen(source)))
-    return isKept ? { ...one, doubt: 'chosen' } : one
-  })
+  const candidates = await mapInGroups(
+    found.candidates,
+    async (one): Promise<PromotionCandidate> => {
+      const { path, source, doubt, before, after } = one
+      if (found.change ? found.change.body.lasts !== undefined : temporary.has(source))
+        return { ...one, doubt: 'temporary' }
+      if (doubt !== undefined || [path, source].includes(given) || isSameWritten(before, after))
+        return one
+      const isKept =
+        temporary.has(path) ||
+        (before !== undefined && (await isChosen(path))) ||
+        (!found.change && (await isChosen(source)))
+      return isKept ? { ...one, doubt: 'chosen' } : one
+    },
+  )
   return { ...found, candidates }
 }
 
@@ -114,23 +117,26 @@ async function findCandidates(
   const paths = new Set(promotions.flatMap(({ path, source }) => [path, source]))
   const { entries } = await readCurrent(client, [...paths])
   const { index } = view.activation
-  const candidates = await mapInGroups(promotions, async (promotion): Promise<Candidate> => {
-    const { path, source } = promotion
-    const [after, earlier] = await pastContents(client, source, {
-      limit: 2,
-      before: index + 1,
-    })
-    const isCurrent = isSameWritten(after, entries.get(source)?.content)
-    const doubt = isSameWritten(after, earlier) ? 'unaltered' : isCurrent ? undefined : 'replaced'
-    const before = entries.get(path)?.content
-    const isDiverged =
-      doubt === undefined &&
-      after !== undefined &&
-      hasParts(before) &&
-      !(await lagsBehind(client, source, before))
-    const writer = { changeId, modRevision: index }
-    return { ...promotion, before, after, writer, doubt: isDiverged ? 'diverged' : doubt }
-  })
+  const candidates = await mapInGroups(
+    promotions,
+    async (promotion): Promise<PromotionCandidate> => {
+      const { path, source } = promotion
+      const [after, earlier] = await pastContents(client, source, {
+        limit: 2,
+        before: index + 1,
+      })
+      const isCurrent = isSameWritten(after, entries.get(source)?.content)
+      const doubt = isSameWritten(after, earlier) ? 'unaltered' : isCurrent ? undefined : 'replaced'
+      const before = entries.get(path)?.content
+      const isDiverged =
+        doubt === undefined &&
+        after !== undefined &&
+        hasParts(before) &&
+        !(await lagsBehind(client, source, before))
+      const writer = { changeId, modRevision: index }
+      return { ...promotion, before, after, writer, doubt: isDiverged ? 'diverged' : doubt }
+    },
+  )
   return { candidates, others: view.paths.filter((path) => !paths.has(path)), change }
 }
 
@@ -161,7 +167,7 @@ async function fromPlace(
   const targets = new Map(differences.map((one) => [one.path, one]))
   const paths = [...targets.keys(), ...sealed]
   const latest = [...sources.values()].reduce((most, one) => Math.max(most, one.modRevision), 0)
-  const doubtAt = async (path: Path): Promise<Candidate['doubt']> => {
+  const doubtAt = async (path: Path): Promise<PromotionCandidate['doubt']> => {
     const [source, { before, modRevision = 0 } = {}] = [sources.get(path), targets.get(path)]
     if (source === undefined) return 'only-target'
     if (path === to) return undefined
@@ -177,7 +183,7 @@ async function fromPlace(
     if (isEdit && writtenAt > modRevision) return undefined
     return isEdit && past.length > 1 ? 'own-value' : 'unaltered'
   }
-  const candidates: Candidate[] = []
+  const candidates: PromotionCandidate[] = []
   for (const promotion of promotionsFrom(
     governed,
     paths.map((path) => from + path.slice(to.length)),

@@ -8,7 +8,7 @@ import type { ClusterReads } from '../api/internal.js'
 import { mayQuote, readReadership } from './restrictions.js'
 import { openChange } from '../../domain/review/index.js'
 import { reasonLine } from '../../domain/changes/index.js'
-import type { Candidate } from './promotable.js'
+import type { PromotionCandidate } from './promotable.js'
 import { groupedBy } from '../../base/grouped-by.js'
 
 /** A prefix can have thousands of writers. Approvers get the newest, and `history` has the others. */
@@ -36,7 +36,7 @@ interface Quoted {
 export async function quoteSources(
   client: ClusterReads,
   clusterId: Hex32,
-  taken: readonly Candidate[],
+  taken: readonly PromotionCandidate[],
   alsoWritten: Iterable<string> = [],
 ): Promise<readonly Quoted[]> {
   const readership = await readReadership(client)

@@ -17,10 +17,10 @@ import { counted } from '../../base/wording.js'
 import { gapsIn } from '../../domain/formats/index.js'
 import { isSameWritten } from '../../domain/differences/index.js'
 import { readCurrent, readLevel, titleOf, type ProposedOp } from '../api/index.js'
-import { findLeftOut, readPolicies, type ClusterReads, type LeftOut } from '../api/internal.js'
+import { findLeftOut, readPolicies, type ClusterReads, type LeftOutWrite } from '../api/internal.js'
 import type { ChangeRequest } from './change-request.js'
 import { namesOf } from './path-names.js'
-import { findPromotable, type Candidate, type Promotable } from './promotable.js'
+import { findPromotable, type PromotionCandidate, type Promotable } from './promotable.js'
 import { quoteSources } from './promoted-reasons.js'
 
 export interface PromotionChoice {
@@ -34,9 +34,9 @@ export interface PromotionChoice {
 export interface PromotionPlan extends PromotionChoice {
   readonly found: readonly Promotable[]
   /** All candidates that the author has not ruled out, also several for one path. */
-  readonly wanted: readonly Candidate[]
-  readonly taken: readonly Candidate[]
-  readonly kept: ReadonlyMap<WhyKept, readonly Candidate[]>
+  readonly wanted: readonly PromotionCandidate[]
+  readonly taken: readonly PromotionCandidate[]
+  readonly kept: ReadonlyMap<WhyKept, readonly PromotionCandidate[]>
 }
 
 /** Why a target keeps its value. */
@@ -88,12 +88,12 @@ export async function planPromotion(
     const taking = all.filter((one) => whyKept(one) === null)
     return taking.findLast(({ doubt }) => doubt === undefined) ?? taking[0] ?? all.slice(0, 1)
   })
-  const kept = new Map<WhyKept, readonly Candidate[]>()
+  const kept = new Map<WhyKept, readonly PromotionCandidate[]>()
   for (const [why, some] of groupedBy(decisive, whyKept)) if (why !== null) kept.set(why, some)
   return { ...choice, found, wanted, kept, taken: decisive.filter((one) => whyKept(one) === null) }
 }
 
-function whyKept({ promote, path, before, after, doubt }: Candidate): WhyKept | null {
+function whyKept({ promote, path, before, after, doubt }: PromotionCandidate): WhyKept | null {
   if (isExcepted(promote, path)) return 'excepted'
   if (doubt === 'only-target') return doubt
   if (after !== undefined && (before?.kind === 'sealed' || after.kind === 'sealed')) return 'sealed'
@@ -115,7 +115,11 @@ export async function checkPromotion(client: ClusterReads, plan: PromotionPlan):
   await checkParts(client, taken, own)
 }
 
-function checkTaken(taken: readonly Candidate[], isByChange: boolean, opsMax: number): void {
+function checkTaken(
+  taken: readonly PromotionCandidate[],
+  isByChange: boolean,
+  opsMax: number,
+): void {
   const replaced = taken.filter(({ doubt }) => doubt === 'replaced').map(({ source }) => source)
   if (replaced.length > 0) {
     throw badInput(
@@ -147,7 +151,7 @@ function checkTaken(taken: readonly Candidate[], isByChange: boolean, opsMax: nu
 /** Secrets are not copied, so the target must have those of each item already. */
 async function checkParts(
   client: ClusterReads,
-  taken: readonly Candidate[],
+  taken: readonly PromotionCandidate[],
   own: ReadonlySet<string>,
 ): Promise<void> {
   const needed = taken
@@ -169,7 +173,7 @@ export interface Omissions {
   /** The changes of which something is left out. */
   readonly changeIds: readonly Hex16[]
   /** What is left out although the author has not said so. It needs their answer. */
-  readonly unconfirmed: readonly LeftOut[]
+  readonly unconfirmed: readonly LeftOutWrite[]
 }
 
 export async function findOmissions(
@@ -221,7 +225,7 @@ export async function findOmissions(
   }
 }
 
-function writersOf(candidates: readonly Candidate[]): readonly Hex16[] {
+function writersOf(candidates: readonly PromotionCandidate[]): readonly Hex16[] {
   return candidates.flatMap(({ writer }) => writer?.changeId || []).filter((id) => id !== restoreId)
 }
 
@@ -261,7 +265,7 @@ export async function withPromotion(
 async function namesSources(
   client: ClusterReads,
   { emergency }: ChangeRequest,
-  taken: readonly Candidate[],
+  taken: readonly PromotionCandidate[],
 ): Promise<boolean> {
   if (emergency === true || taken.length === 0) return false
   const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
@@ -270,7 +274,10 @@ async function namesSources(
 }
 
 /** A title that names a path in staging would make a change of production look harmless. */
-function inTarget(title: string | undefined, [first]: readonly Candidate[]): string | undefined {
+function inTarget(
+  title: string | undefined,
+  [first]: readonly PromotionCandidate[],
+): string | undefined {
   if (title === undefined || first === undefined) return title
   const { from, to } = first.promote
   const moved = title.replace(/(?<![\w/.~-])\/\S+/g, (path) =>
@@ -279,7 +286,7 @@ function inTarget(title: string | undefined, [first]: readonly Candidate[]): str
   return moved === title ? title : titleOf({ reason: moved })
 }
 
-function opOf({ path, after }: Candidate): ProposedOp {
+function opOf({ path, after }: PromotionCandidate): ProposedOp {
   if (after === undefined) return { action: 'delete', path }
   invariant(after.kind !== 'sealed', 'A sealed value is promoted.')
   return {

@@ -28,7 +28,7 @@ import {
 import type { RollbackWrites } from '../../domain/rollbacks/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import { withLoginVerdict } from './login-review.js'
-import { readSourceUnits } from './read-units.js'
+import { readSourceReplicas } from './read-units.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import {
   deliveredSheet,
@@ -52,7 +52,7 @@ export interface OpenChange {
   readonly objections: readonly Objection[]
   /** What the single digests of this change follow on their targets. */
   readonly previous?: readonly PreviousVersion[]
-  /** What the units say now of the changes whose values it promotes. */
+  /** What the replicas say now of the changes whose values it promotes. */
   readonly sourceUnits?: readonly Adoption[]
   /** The warnings about what a promotion leaves out. The nodes do not give these, so a later read lacks them. */
   readonly leftOut?: readonly string[]
@@ -146,7 +146,7 @@ export async function readChange(
       : reviewed,
     moved,
     writers: claimed.writers,
-    ...(isDelivered && { sourceUnits: await readSourceUnits(client, change, read) }),
+    ...(isDelivered && { sourceUnits: await readSourceReplicas(client, change, read) }),
     objections: await earlierObjections(client, change, body, read),
     previous: options.showsDiff === false ? [] : await previousVersions(client, change, body, read),
   }

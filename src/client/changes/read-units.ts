@@ -7,19 +7,19 @@ import { recoveredText } from '../../domain/incidents/words/index.js'
 import { isRolledBack } from '../../domain/changes/index.js'
 import { adoptionIfKnown } from './adoption-if-known.js'
 
-export interface UnitsOfChange {
+export interface ReplicasOfChange {
   /** Absent if the change never took effect, the node cannot say, or the cluster does not use reports. */
   readonly adoption?: Adoption
-  /** A phrase such as `after 2.7s`, once the units have recovered from its rollback. */
+  /** A phrase such as `after 2.7s`, once the replicas have recovered from its rollback. */
   readonly recovered?: string
 }
 
-/** Reads what the units say of a change. It never fails, because the change is worth showing without them. */
-export async function readUnits(
+/** Reads what the replicas say of a change. It never fails, because the change is worth showing without them. */
+export async function readReplicas(
   client: CountersignClient,
   { changeId, activation, state, end, rules }: ChangeView,
   read: { readonly local?: boolean } = {},
-): Promise<UnitsOfChange> {
+): Promise<ReplicasOfChange> {
   if (activation === undefined) return {}
   const [adoption, incident] = await Promise.all([
     adoptionIfKnown(client, changeId, read),
@@ -33,8 +33,8 @@ export async function readUnits(
 
 const sourcesAskedMax = 20
 
-/** Like {@link readUnits}, for the changes whose values this one promotes. */
-export async function readSourceUnits(
+/** Like {@link readReplicas}, for the changes whose values this one promotes. */
+export async function readSourceReplicas(
   client: CountersignClient,
   { sources = [] }: ChangeView,
   read: { readonly local?: boolean },

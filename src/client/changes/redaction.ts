@@ -94,7 +94,7 @@ export function copyText({ paths, isQuoting }: Copy): string {
   ].join(', and ')
 }
 
-export interface Copies {
+export interface RedactedCopies {
   readonly found: readonly Copy[]
   /** Set if the search is incomplete. A sentence without its capital. */
   readonly gap: string | undefined
@@ -117,7 +117,7 @@ export async function findCopies(
   client: ClusterReads,
   change: ChangeView,
   clusterId: Hex32,
-): Promise<Copies> {
+): Promise<RedactedCopies> {
   const marks = new Set(writesOf(change, clusterId).flatMap(marksOf))
   const texts = textsOf(change, clusterId).flatMap(quotableOf)
   const redacted = new Set((await readRedactions(client)).flatMap(({ changeIds }) => changeIds))
@@ -129,7 +129,7 @@ export async function findCopies(
     .filter((other) => !other.paths.every(isSystemPath))
     .sort((a, b) => isNear(b) - isNear(a))
   const signal = AbortSignal.timeout(searchMs)
-  const search = async ({ changeId }: Listed): Promise<Copies['found']> => {
+  const search = async ({ changeId }: Listed): Promise<RedactedCopies['found']> => {
     signal.throwIfAborted()
     const { value: other } = await client.getChange(changeId, { signal })
     const same = writesOf(other, clusterId).filter((write) =>

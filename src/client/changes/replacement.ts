@@ -54,7 +54,7 @@ export async function asReplacement(
       notSecret: [...(request.notSecret ?? []), ...notSecret],
       asserts: [...request.asserts, { path: replacesPath(changeId), modRevision: 0 }],
       dependsOn: request.dependsOn.filter((id) => id !== changeId),
-      // Without stages, the fix would reach all units at once.
+      // Without stages, the fix would reach all replicas at once.
       ...(request.stages === undefined &&
         opened.body.stages && { stages: opened.body.stages, isPlanCopied: true }),
     },

@@ -21,7 +21,7 @@ import type { LoginVerdict } from '../../domain/logins/index.js'
 import { canonicalText, sha256Hex } from '../../core/signing/index.js'
 import type { Genesis, ProposeBody } from '../../core/approval/index.js'
 import { readByMajority, type NodeAccess, type NodeReads } from './majority-read.js'
-import type { Deployment } from './change-request.js'
+import type { RequestedDeployment } from './change-request.js'
 
 /** A node waits two seconds for cosignatures. A local read gives up sooner, because there may be no majority. */
 const deadlineMs = { usual: 5_000, local: 1_500 }
@@ -176,7 +176,7 @@ export interface Reviewed {
   /** The title of the change that a rollback undoes, from its signed bytes. */
   readonly targetTitle?: string
   /** The risk of the code that the change deploys, if the Git clone is available. */
-  readonly deploymentRisk?: NonNullable<Deployment['risk']>
+  readonly deploymentRisk?: NonNullable<RequestedDeployment['risk']>
   /** Digests of the detached values (kept outside the signed body) that the node did not send. */
   readonly missing: readonly string[]
 }

@@ -7,7 +7,7 @@ import {
   confirmedVerdict,
   loginKeyIn,
   unconfirmedVerdict,
-  type Confirmed,
+  type ConfirmedLogin,
   type LoginKey,
   type LoginVerdict,
 } from '../../domain/logins/index.js'
@@ -21,7 +21,7 @@ export async function verifyLogin(
   access: ClusterAccess,
   idToken: string,
   key: LoginKey,
-): Promise<Confirmed> {
+): Promise<ConfirmedLogin> {
   const [client, { genesis }] = await Promise.all([access.client(), access.cluster()])
   const { path } = privacy
   const { value: entry } = await client.get(path)

@@ -22,7 +22,7 @@ export interface CachedValues extends StoredRecord {
   readonly isInherited?: boolean
 }
 
-/** The facts by which a file is told from that of another cluster, service or unit. */
+/** The facts by which a file is told from that of another cluster, service or replica. */
 export interface CacheOwner {
   readonly service: readonly string[]
   readonly unit: readonly string[]
@@ -30,7 +30,7 @@ export interface CacheOwner {
 
 interface Stored extends CachedValues {
   readonly format: number
-  /** A hash of the cluster, prefix and unit that may go on from these values. */
+  /** A hash of the cluster, prefix and replica that may go on from these values. */
   readonly of: string
   /** A hash of the cluster, prefix and service. Release 0.3 did not write it. */
   readonly service?: string
@@ -120,7 +120,7 @@ export class CacheFile {
   async #write(kept: CachedValues): Promise<void> {
     // A file that cannot be read is of no use, and is replaced.
     const found = await this.#read().catch(() => null)
-    // The newer values of a unit that has gone may have been rolled back before they reached this one.
+    // The newer values of a replica that has gone may have been rolled back before they reached this one.
     const isCurrent = found?.needsListing === false || (found?.confirmedAt ?? 0) >= kept.confirmedAt
     if (isCurrent && newestIn(found) > newestIn(kept)) return
     const stored: Stored = {

@@ -2,7 +2,7 @@
 import { isLayoutPath, listOfPart, type LayoutPlace } from '../../core/approval/index.js'
 import { copyJson } from '../../base/copy-json.js'
 import { CountersignError } from '../../base/errors.js'
-import { covers, type Reads } from '../../base/prefixes.js'
+import { covers, type ReadPrefixes } from '../../base/prefixes.js'
 import { isObject } from '../../base/unknown-json.js'
 import { flagsFolderOf } from '../../domain/flags/index.js'
 import { hasPlaceholder, openWithParts } from '../../domain/formats/settings/sealed-parts.js'
@@ -95,14 +95,14 @@ export interface Config extends ConfigValues {
     listener: (payload: ConfigEvents[E]) => unknown,
   ): () => void
   readonly status: ConfigStatus
-  /** Reports that the unit has left, closes connections, and caches the last values for the next start. */
+  /** Reports that the replica has left, closes connections, and caches the last values for the next start. */
   close(): Promise<void>
 }
 
 type Listeners = { readonly [E in keyof ConfigEvents]: Set<(payload: ConfigEvents[E]) => unknown> }
 
 /** What keeps the values of a configuration up to date. */
-export interface Source {
+export interface ValuesSource {
   status(): Omit<ConfigStatus, 'revision'>
   sampleFor?(folders: readonly string[]): UserSample
   close(): Promise<void>
@@ -123,20 +123,20 @@ export class LiveConfig implements Config, FreshnessEvents {
   /** The latest problem of each code and change that had no listener, as at the start. The first listener gets them. */
   readonly #unheard = new Map<string, CountersignError>()
   #names: SettingNames | undefined
-  #source: Source | null = null
+  #source: ValuesSource | null = null
   /** Why the values are stale, for a listener that comes later. */
   #stale: CountersignError | null = null
   /** False until the service has had the chance to add its listeners. */
   #isOpen = false
   #isWarned = false
 
-  constructor(prefixes: Reads, values: ValuesView, secrets?: OpenedSecrets) {
+  constructor(prefixes: ReadPrefixes, values: ValuesView, secrets?: OpenedSecrets) {
     this.#prefixes = [prefixes].flat()
     this.#values = values
     this.#secrets = secrets
   }
 
-  followedBy(source: Source): void {
+  followedBy(source: ValuesSource): void {
     this.#source = source
   }
 
@@ -346,7 +346,7 @@ export class LiveConfig implements Config, FreshnessEvents {
     return name.startsWith('/') ? [name] : this.#prefixes.map((prefix) => prefix + name)
   }
 
-  /** The unit refuses clashes, so at most one value is found. An empty mapping gives way, as it does within one prefix. */
+  /** The replica refuses clashes, so at most one value is found. An empty mapping gives way, as it does within one prefix. */
   #storedAmong(paths: readonly string[]): string {
     const [first = '/'] = paths
     if (paths.length === 1) return first

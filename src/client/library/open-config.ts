@@ -16,13 +16,13 @@ import { OpenedSecrets, Values } from '../replica/index.js'
 import { checkPrefixes } from '../../domain/formats/settings/several-prefixes.js'
 import { CacheFile } from './cache-file.js'
 import { LiveConfig, warn, type Config } from './config.js'
-import { checkUnitOptions, reportKeyOf } from './unit-options.js'
-import { Service } from './service.js'
-import type { ConfigOptions, Role, UnitOptions } from './types.js'
-import { UnitSource } from './unit-source.js'
+import { checkReplicaOptions, reportKeyOf } from './unit-options.js'
+import { LibraryProgram } from './service.js'
+import type { ConfigOptions, Role, ReplicaOptions } from './types.js'
+import { ReplicaSource } from './unit-source.js'
 
-export type { ClusterPlace, ConfigOptions, UnitOptions } from './types.js'
-export type { UnitSource }
+export type { ClusterPlace, ConfigOptions, ReplicaOptions } from './types.js'
+export type { ReplicaSource }
 
 /**
  * Resolves with the current values, or with the cached ones if no node or edge answers in time. Without a cache it
@@ -46,12 +46,12 @@ export async function openConfig(asked: ConfigOptions): Promise<Config> {
   // JavaScript may pass a version as a number, which must not cost the reports.
   const given: unknown = options.artifact ?? process.env['COUNTERSIGN_ARTIFACT']
   const artifact = typeof given === 'string' || typeof given === 'number' ? String(given) : ''
-  const source = await openUnit(
+  const source = await openReplica(
     { ...options, artifact, ...definedFields({ cacheDir }) },
     role,
     keyFile,
   )
-  const service = new Service({ options, config, secrets, source })
+  const service = new LibraryProgram({ options, config, secrets, source })
   config.followedBy(service)
   await service.start()
   workDone('start of a unit')
@@ -59,18 +59,18 @@ export async function openConfig(asked: ConfigOptions): Promise<Config> {
 }
 
 /** With `supervised`, a key that the cluster refuses is an error, where a service would go on with fewer values. */
-export async function openUnit(
-  options: UnitOptions,
+export async function openReplica(
+  options: ReplicaOptions,
   role: Role,
   usualKeyFile?: string,
-): Promise<UnitSource> {
+): Promise<ReplicaSource> {
   const { prefix = '/', service, cacheDir } = options
   const prefixes = [prefix].flat()
   checkPrefixes(prefixes)
-  // Without a `reader`, staged rollouts treat the whole service as one unit, as the nodes do.
+  // Without a `reader`, staged rollouts treat the whole service as one replica, as the nodes do.
   const reader = options.reader ?? (service === undefined ? undefined : { unit: service })
   if (role.supervised?.isUnnamed !== true)
-    checkUnitOptions({ ...options, ...(reader && { reader }) })
+    checkReplicaOptions({ ...options, ...(reader && { reader }) })
   const upstreams = await upstreamsOf(options)
   const trust = options.trust === false ? undefined : (options.trust ?? upstreams.trust)
   if (options.revertAfterMs !== undefined && trust === undefined) {
@@ -103,7 +103,7 @@ export async function openUnit(
     })
   const aside = openClient(upstreams.place)
   const parts = { options, role, prefixes, reader, key, cache, kept, dial, aside }
-  const source = new UnitSource({ ...parts, upstreams, trust })
+  const source = new ReplicaSource({ ...parts, upstreams, trust })
   if (found instanceof CountersignError) role.listener.problem(found)
   try {
     await source.connect()
@@ -149,7 +149,7 @@ async function ownKeysIfPrivate({
   return { ...((await exists(keyFile)) && { keyFile }), ...definedFields({ identity }) }
 }
 
-async function upstreamsOf({ cluster, cacheDir, via }: UnitOptions): Promise<Upstreams> {
+async function upstreamsOf({ cluster, cacheDir, via }: ReplicaOptions): Promise<Upstreams> {
   if (cluster instanceof Upstreams) return cluster
   const files = cacheDir === undefined ? [] : [join(cacheDir, 'nodes.json')]
   if (typeof cluster !== 'string') {

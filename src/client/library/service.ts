@@ -1,4 +1,4 @@
-/** A service that uses the library, as the program of its unit. */
+/** A service that uses the library, as the program of its replica. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { isLayoutPath, listOfPart, type RequestCounts } from '../../core/approval/index.js'
 import { messageOf, type CountersignError } from '../../base/errors.js'
@@ -7,25 +7,25 @@ import {
   UserSample,
   waitingText,
   withinTime,
-  type Fault,
-  type Health,
+  type ValueFault,
+  type ProgramHealth,
   type OpenedSecrets,
   type Program,
   type Values,
 } from '../replica/index.js'
 import { SecretOpener } from '../api/secrets/secret-opener.js'
 import { findClashes, refuseClashes } from '../../domain/formats/settings/several-prefixes.js'
-import { LiveConfig, warn, type Source } from './config.js'
+import { LiveConfig, warn, type ValuesSource } from './config.js'
 import { validateMsMax } from './limits.js'
 import { ServedRequests } from './served-requests.js'
 import type { ConfigOptions } from './types.js'
-import type { UnitSource } from './unit-source.js'
+import type { ReplicaSource } from './unit-source.js'
 
 interface Parts {
   readonly options: Pick<ConfigOptions, 'prefix' | 'validate'>
   readonly config: LiveConfig
   readonly secrets: OpenedSecrets
-  readonly source: UnitSource
+  readonly source: ReplicaSource
 }
 
 /** How the service does with one set of values. */
@@ -36,7 +36,7 @@ interface Use {
   failure?: string
 }
 
-export class Service implements Program, Source {
+export class LibraryProgram implements Program, ValuesSource {
   readonly #parts: Parts
   readonly #requests = new ServedRequests()
   /** By their folders. All providers of the same flags share one, and so one allowance of answers. */
@@ -62,7 +62,7 @@ export class Service implements Program, Source {
       await new Promise<void>((resolve) => (this.#onFirstValues = resolve))
   }
 
-  async check(values: Values): Promise<Fault | null> {
+  async check(values: Values): Promise<ValueFault | null> {
     const { options, secrets } = this.#parts
     const { prefix = '/', validate } = options
     try {
@@ -103,7 +103,7 @@ export class Service implements Program, Source {
     )
   }
 
-  health(): Health {
+  health(): ProgramHealth {
     if (this.#use === undefined) return 'idle'
     if (this.#use.isTrying) return this.#isHealthy() ? 'starting' : 'unready'
     return this.#isHealthy() ? 'healthy' : 'failing'
@@ -134,7 +134,7 @@ export class Service implements Program, Source {
     warn(waitingText(why))
   }
 
-  status(): ReturnType<Source['status']> {
+  status(): ReturnType<ValuesSource['status']> {
     const { freshness, unit } = this.#parts.source
     const { problem } = unit
     return { ...freshness, ...(problem && { problem }) }

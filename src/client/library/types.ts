@@ -55,7 +55,7 @@ export interface ConfigOptions {
    */
   readonly validate?: (candidate: ConfigValues) => unknown
   /**
-   * Tells the cluster what this unit has applied or refused (docs/reference/unit-reports.md). It needs `reader` or `service`. `true`
+   * Tells the cluster what this replica has applied or refused (docs/reference/unit-reports.md). It needs `reader` or `service`. `true`
    * reports without a key, which only an edge on the same machine accepts.
    */
   readonly report?: boolean | ReportOptions
@@ -64,7 +64,7 @@ export interface ConfigOptions {
    * sends it, and it is shown beside what is approved. Default: the variable `COUNTERSIGN_ARTIFACT`.
    */
   readonly artifact?: string | undefined
-  /** Asked at each heartbeat of `report`. If it throws, rejects or takes too long, the unit is reported as failing. */
+  /** Asked at each heartbeat of `report`. If it throws, rejects or takes too long, the replica is reported as failing. */
   readonly health?: () => unknown
   /**
    * If the cluster is lost within this time after a change, and stays so for as long again, the service goes back to
@@ -73,12 +73,12 @@ export interface ConfigOptions {
   readonly revertAfterMs?: number
 }
 
-export interface UnitOptions extends Omit<ConfigOptions, 'validate' | 'cluster'> {
+export interface ReplicaOptions extends Omit<ConfigOptions, 'validate' | 'cluster'> {
   /** Upstreams are started here, and stopped by the caller. */
   readonly cluster: ConfigOptions['cluster'] | Upstreams
 }
 
-/** For whom a unit runs. The package does not export it. */
+/** For whom a replica runs. The package does not export it. */
 export interface Role {
   readonly listener: FreshnessEvents & { problem(error: CountersignError): void }
   /** Set if another process gets the values, as under `exec`. */
@@ -93,7 +93,7 @@ interface Supervised {
   readonly restarts: boolean
   /** A job uses its key only to read. */
   readonly isJob: boolean
-  /** A run on a developer's machine tells the nodes nothing about itself, so that they take it for no unit. */
+  /** A run on a developer's machine tells the nodes nothing about itself, so that they take it for no replica. */
   readonly isUnnamed?: boolean
   /** Earlier sets of prefixes, from whose caches it may start. */
   readonly readBefore?: readonly (readonly string[])[] | undefined

@@ -1,4 +1,4 @@
-/** The options of `openConfig` that make a service a reporting unit, and the key that they name. */
+/** The options of `openConfig` that make a service a reporting replica, and the key that they name. */
 import path from 'node:path'
 import {
   computeClusterId,
@@ -31,7 +31,7 @@ export interface ReportOptions {
 
 export type ReportKey = Pick<ReadAs<AsyncSigner>, 'clusterId' | 'person' | 'signer' | 'audience'>
 
-interface UnitOptions {
+interface ReplicaOptions {
   readonly service?: string
   readonly reader?: Reader
   readonly report?: boolean | ReportOptions
@@ -39,7 +39,11 @@ interface UnitOptions {
 }
 
 /** Throws INPUT_INVALID. */
-export function checkUnitOptions({ reader, report = false, revertAfterMs }: UnitOptions): void {
+export function checkReplicaOptions({
+  reader,
+  report = false,
+  revertAfterMs,
+}: ReplicaOptions): void {
   checkRange('revertAfterMs', revertAfterMs, revertAfterMsMin, timerMsMax)
   if (report === false) return
   if (reader === undefined) {
@@ -59,7 +63,7 @@ function checkRange(name: string, ms: number | undefined, min: number, max: numb
 
 /** Asks no node, so that a service can start while the cluster is down. Throws KEY_FILE or INPUT_INVALID. */
 export async function reportKeyOf(
-  { report: given, service }: UnitOptions,
+  { report: given, service }: ReplicaOptions,
   trust: TrustOptions | undefined,
   usualKeyFile?: string,
 ): Promise<ReportKey | undefined> {

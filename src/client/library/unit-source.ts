@@ -1,4 +1,4 @@
-/** Connects a unit of the library or of `exec` with the cluster and with its cache. */
+/** Connects a replica of the library or of `exec` with the cluster and with its cache. */
 import { fitReadMode, type Reader, type ReadMode } from '../../core/approval/index.js'
 import { pause } from '../../base/backoff.js'
 import { definedFields } from '../../base/defined-fields.js'
@@ -23,7 +23,7 @@ import {
   recordOf,
   Reporter,
   storedOf,
-  Unit,
+  Replica,
   forgetCutOffs,
   type Program,
   type StagedSource,
@@ -31,11 +31,11 @@ import {
 } from '../replica/index.js'
 import type { CacheFile, CachedValues } from './cache-file.js'
 import { keepConfirmedEveryMs, usualStartMs } from './limits.js'
-import type { Role, UnitOptions } from './types.js'
+import type { Role, ReplicaOptions } from './types.js'
 import type { ReportKey } from './unit-options.js'
 
 interface Parts {
-  readonly options: UnitOptions
+  readonly options: ReplicaOptions
   readonly role: Role
   readonly prefixes: readonly string[]
   readonly reader: Reader | undefined
@@ -49,8 +49,8 @@ interface Parts {
   readonly aside: OpenedClient
 }
 
-export class UnitSource {
-  readonly unit: Unit
+export class ReplicaSource {
+  readonly unit: Replica
   readonly reporter: Reporter | undefined
   readonly #parts: Parts
   readonly #opened: OpenedClient
@@ -79,7 +79,7 @@ export class UnitSource {
     const takesTurns = supervised?.takesTurns ?? options.health !== undefined
     const record = recordOf(kept ?? undefined, steadyNow())
     const ledger = trust && ledgerOf({ client, trust, reader, signal: this.#stop.signal })
-    this.unit = new Unit({
+    this.unit = new Replica({
       ...rangeOf(prefixes),
       record: options.revertAfterMs === undefined ? forgetCutOffs(record) : record,
       keep: () => this.#writeCache(),
@@ -122,7 +122,7 @@ export class UnitSource {
     if (this.freshness.isFresh) await this.reporter?.announced()
   }
 
-  /** Rejects, and closes, if the program can take no values and the unit does not wait for its first ones. */
+  /** Rejects, and closes, if the program can take no values and the replica does not wait for its first ones. */
   async start(program: Program): Promise<void> {
     this.#program = program
     try {
@@ -142,7 +142,7 @@ export class UnitSource {
     return listIfStaged(this.#stagedSource(signal), this.#feed.revision).catch(() => [])
   }
 
-  /** How far the other units are with the changes that they lack, and with these. Empty if no node says. */
+  /** How far the other replicas are with the changes that they lack, and with these. Empty if no node says. */
   async adoptions(signal: AbortSignal, changeIds: readonly string[]): Promise<readonly Adoption[]> {
     const of = { changeIds: changeIds.filter((id) => id !== ''), paths: this.#parts.prefixes }
     const asked = this.#opened.client.adoption(of, { signal, deadlineMs: usualStartMs })

@@ -7,7 +7,7 @@ import { membersOf } from '../../base/unknown-json.js'
 import { sha256Hex } from '../../core/signing/index.js'
 import { accountOfEmail, type LoginHolder } from '../../domain/logins/index.js'
 
-export interface Identity extends LoginHolder {
+export interface LoginIdentity extends LoginHolder {
   /** True if the provider says that it has not verified the address, as some do once its holder has edited it. */
   readonly isDoubted: boolean
   /** All groups that the provider names. */
@@ -18,7 +18,7 @@ export interface Identity extends LoginHolder {
 type Claims = Readonly<Record<string, unknown>>
 
 /** Throws LOGIN_REFUSED unless the claims have a subject, an address, and a group that `login` names. */
-export function identityIn(claims: Claims, login: LoginReaders): Identity {
+export function identityIn(claims: Claims, login: LoginReaders): LoginIdentity {
   const email = emailIn(claims)
   // Entra sends no `email_verified`. Its optional `xms_edov` says that the owner of the address's domain is verified.
   const isVerified = (claims['email_verified'] ?? claims['xms_edov']) === true

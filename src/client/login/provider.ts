@@ -5,9 +5,9 @@ import { groupsClaimOf, type LoginReaders } from '../../core/approval/index.js'
 import { causeMessageOf, CountersignError, messageOf } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { fetchExternal, type OutgoingRequest } from '../../base/proxy-fetch.js'
-import { identityIn, type Identity } from './identity.js'
+import { identityIn, type LoginIdentity } from './identity.js'
 
-export type { Identity }
+export type { LoginIdentity }
 
 /** The browser keeps this while it is at the provider, so that any node can finish the login. */
 export interface LoginStart {
@@ -92,7 +92,7 @@ export class Provider {
    * Accepts a token that has expired, because approvers check it days after the login. Throws EXPIRED if the provider does
    * not have its key. An earlier key is never used, because the provider may have dropped it after a theft.
    */
-  async verify(idToken: string, nonce: string): Promise<Identity> {
+  async verify(idToken: string, nonce: string): Promise<LoginIdentity> {
     const { metadata, keys } = await this.#discover()
     const { clientId } = this.login
     let claims: jose.JWTPayload

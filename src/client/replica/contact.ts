@@ -1,4 +1,4 @@
-/** Finds out whether a unit still reaches the cluster, for `revertAfterMs` (docs/reference/readers.md#going-back). */
+/** Finds out whether a replica still reaches the cluster, for `revertAfterMs` (docs/reference/readers.md#going-back). */
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient } from '../api/index.js'
 

@@ -5,20 +5,20 @@ import { failure } from '../../base/failures.js'
 import { Follower } from '../api/follow/index.js'
 import { howSigned, noteSigned } from '../api/secrets/sealed-mark.js'
 import type { CountersignClient } from '../api/index.js'
-import type { Selection } from './decision/types.js'
+import type { ValuesSelection } from './decision/types.js'
 import { listAgainMs } from './limits.js'
-import { Mirror, type Listing, type Snapshot } from './mirror.js'
+import { Mirror, type MirrorListing, type MirrorSnapshot } from './mirror.js'
 
 type FollowerOptions = ConstructorParameters<typeof Follower>[0]
 
 interface FeedOptions extends Omit<FollowerOptions, 'revision' | 'take'> {
   readonly client: Pick<CountersignClient, 'watch' | 'addresses' | 'get'>
-  readonly stored: Pick<Selection, 'values' | 'isWhole'> | undefined
+  readonly stored: Pick<ValuesSelection, 'values' | 'isWhole'> | undefined
   /** The latest revision that an earlier run has verified. */
   readonly seen?: number | undefined
-  readonly list: () => Promise<Listing>
+  readonly list: () => Promise<MirrorListing>
   /** Called each time a node confirms the snapshot. The watch waits for it. */
-  readonly take: (snapshot: Snapshot) => Promise<void> | void
+  readonly take: (snapshot: MirrorSnapshot) => Promise<void> | void
   readonly failed?: (error: CountersignError) => void
   readonly signal: AbortSignal
 }

@@ -9,18 +9,18 @@ import { CountersignError } from '../../base/errors.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { maxOf } from '../../base/lists.js'
 import { covers, prefixesIn } from '../../base/prefixes.js'
-import { isVague, type Fault } from './decision/faults.js'
-import type { UnitRecord } from './decision/types.js'
+import { isVague, type ValueFault } from './decision/faults.js'
+import type { ReplicaRecord } from './decision/types.js'
 import { isUnset, type Values, type VersionedValue } from './decision/values.js'
-import { continuesFrom, type Snapshot } from './mirror.js'
+import { continuesFrom, type MirrorSnapshot } from './mirror.js'
 import type { Program } from './program.js'
 import { findStagedChanges, type StagedChange, type StagedSource } from './staged-changes.js'
 
 export class FirstValues {
   readonly #source: StagedSource
   #taken: readonly StagedChange[] = []
-  /** What the unit was given last. */
-  #latest: Snapshot | undefined
+  /** What the replica was given last. */
+  #latest: MirrorSnapshot | undefined
   #hasFailed = false
   #isBlocked = false
 
@@ -33,13 +33,17 @@ export class FirstValues {
     return this.#hasFailed || this.#isBlocked
   }
 
-  /** Returns the snapshot with what the unit takes early. That is the same object for as long as nothing changes. */
-  async complete(snapshot: Snapshot, record: UnitRecord, program: Program): Promise<Snapshot> {
+  /** Returns the snapshot with what the replica takes early. That is the same object for as long as nothing changes. */
+  async complete(
+    snapshot: MirrorSnapshot,
+    record: ReplicaRecord,
+    program: Program,
+  ): Promise<MirrorSnapshot> {
     const last = this.#latest
     this.#isBlocked = false
     if (snapshot === last && !this.#hasFailed) return snapshot
     const delivered = deliveredIn(snapshot)
-    // After a listing, the rollback of an early value leaves no trace, so the unit has to ask.
+    // After a listing, the rollback of an early value leaves no trace, so the replica has to ask.
     const isUnsure = this.#hasFailed || last === undefined || !continuesFrom(delivered, last)
     const isNew = program.health() === 'idle' && hasNothingToLose(record)
     const running = record.running?.values
@@ -66,14 +70,14 @@ export class FirstValues {
   }
 
   /**
-   * For a unit that has no values, and cannot start with this snapshot. Returns one with staged changes that may help, or
+   * For a replica that has no values, and cannot start with this snapshot. Returns one with staged changes that may help, or
    * the same. `passedOver` has the revisions of the earlier writes that could not stand in because of their stages.
    */
   async unblock(
-    snapshot: Snapshot,
-    fault: Fault,
+    snapshot: MirrorSnapshot,
+    fault: ValueFault,
     passedOver: readonly number[],
-  ): Promise<Snapshot> {
+  ): Promise<MirrorSnapshot> {
     this.#isBlocked = true
     const delivered = deliveredIn(snapshot)
     const staged = await this.#findStaged(delivered)
@@ -93,8 +97,10 @@ export class FirstValues {
     return added === undefined ? snapshot : this.#take(delivered, [...this.#taken, ...added])
   }
 
-  /** Returns the error if a later attempt may succeed. A unit that may not ask waits for its stage. */
-  async #findStaged({ values }: Snapshot): Promise<readonly StagedChange[] | CountersignError> {
+  /** Returns the error if a later attempt may succeed. A replica that may not ask waits for its stage. */
+  async #findStaged({
+    values,
+  }: MirrorSnapshot): Promise<readonly StagedChange[] | CountersignError> {
     try {
       return await findStagedChanges(this.#source, values)
     } catch (thrown) {
@@ -104,7 +110,7 @@ export class FirstValues {
     }
   }
 
-  #take(delivered: Snapshot, changes: readonly StagedChange[]): Snapshot {
+  #take(delivered: MirrorSnapshot, changes: readonly StagedChange[]): MirrorSnapshot {
     const last = this.#latest
     const byRevision = new Map(changes.map((one) => [one.revision, dropDelivered(one, delivered)]))
     const isSame =
@@ -120,19 +126,19 @@ export class FirstValues {
 }
 
 /** Returns the snapshot as the mirror gave it. */
-export function deliveredIn(snapshot: Snapshot): Snapshot {
+export function deliveredIn(snapshot: MirrorSnapshot): MirrorSnapshot {
   return snapshot.early?.delivered ?? snapshot
 }
 
 /** Returns the changes that a program with this revision has early. It is empty once the stages have brought them all. */
-export function earlyIn(snapshot: Snapshot | undefined, revision: number): readonly number[] {
+export function earlyIn(snapshot: MirrorSnapshot | undefined, revision: number): readonly number[] {
   if (snapshot?.early === undefined || snapshot.values === snapshot.early.delivered.values)
     return []
   return [...snapshot.early.revisions].filter((one) => one <= revision).sort((a, b) => a - b)
 }
 
 /** A program that has run well without any value has its defaults to lose. */
-function hasNothingToLose({ running, good, verdict }: UnitRecord): boolean {
+function hasNothingToLose({ running, good, verdict }: ReplicaRecord): boolean {
   if (running === undefined) return true
   return verdict === 'failed' ? good === undefined : verdict === 'none' && isUnset(running.values)
 }
@@ -147,7 +153,7 @@ function isIn(values: Values, { revision, edits }: StagedChange): boolean {
   return [...edits.keys()].some((path) => values.get(path)?.revision === revision)
 }
 
-/** A unit may have a staged change from a cache that it shares with a canary. It keeps only those that it needs. */
+/** A replica may have a staged change from a cache that it shares with a canary. It keeps only those that it needs. */
 async function findNeeded(
   program: Program,
   values: Values,
@@ -168,7 +174,7 @@ async function findNeeded(
   return needed
 }
 
-function mayCure({ edits }: StagedChange, fault: Fault): boolean {
+function mayCure({ edits }: StagedChange, fault: ValueFault): boolean {
   const secret = fault.kind === 'vague' ? fault.closedSecret : undefined
   const blamed = secret === undefined ? fault.paths : [secret]
   // A fault without paths forbids holding anything back, and does not say where it lies.
@@ -177,7 +183,7 @@ function mayCure({ edits }: StagedChange, fault: Fault): boolean {
 }
 
 /** Leaves out the paths at which the watch has brought this change, or anything later. */
-function dropDelivered(change: StagedChange, { values, recent }: Snapshot): StagedChange {
+function dropDelivered(change: StagedChange, { values, recent }: MirrorSnapshot): StagedChange {
   const isDelivered = (path: string): boolean =>
     (values.get(path)?.revision ?? 0) >= change.revision ||
     recent.some((writes) => (writes.get(path)?.deliveredAt ?? 0) >= change.revision)

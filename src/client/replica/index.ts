@@ -1,5 +1,5 @@
 /**
- * Decides which values a unit runs, for the library, `exec` and the file agent alike.
+ * Decides which values a replica runs, for the library, `exec` and the file agent alike.
  *
  *     feed.ts ─► mirror.ts ─► snapshot ─┐
  *            record, health, turn, now ─┴► decision/decide.ts ─► action ─► unit.ts ─► program.ts
@@ -8,18 +8,18 @@
  */
 export { contactOf } from './contact.js'
 export { forgetCutOffs } from './decision/cut-offs.js'
-export { wasTried, type Fault } from './decision/faults.js'
+export { wasTried, type ValueFault } from './decision/faults.js'
 export { trimForCache } from './decision/record.js'
 export { digestOf } from './decision/refusals.js'
-export type { Health, Selection, UnitRecord } from './decision/types.js'
+export type { ProgramHealth, ValuesSelection, ReplicaRecord } from './decision/types.js'
 export { isSame, isUnset, Values, type VersionedValue } from './decision/values.js'
 export { Feed } from './feed.js'
 export { FirstValues } from './first-values.js'
 export { ledgerOf, type Ledger } from './ledger.js'
 export { retryMs, revertAfterMsMin, timerMsMax } from './limits.js'
-export type { Listing, Snapshot } from './mirror.js'
+export type { MirrorListing, MirrorSnapshot } from './mirror.js'
 export { waitingText } from './problems.js'
-export { faultOf, refusalBy, type Program, type Rejection, type Step } from './program.js'
+export { faultOf, refusalBy, type Program, type Rejection, type ProgramStep } from './program.js'
 export { OpenedSecrets, withoutSecrets } from './reasons.js'
 export { replicasOf, withReplicas } from './replicas.js'
 export { Reporter, type DatedProblem } from './reporter.js'
@@ -28,5 +28,5 @@ export { answerSimulations } from './simulations.js'
 export { listIfStaged, type StagedSource } from './staged-changes.js'
 export { narrowedTo, recordOf, storedOf, valuesIn, type StoredRecord } from './stored-record.js'
 export { withinTime } from './time.js'
-export { Unit } from './unit.js'
+export { Replica } from './unit.js'
 export { UserSample } from './user-sample.js'

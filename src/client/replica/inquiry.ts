@@ -1,17 +1,17 @@
 /** Runs the decision, and fetches the answers to its questions. One inquiry serves one snapshot, and remembers them. */
 import { decide } from './decision/decide.js'
-import { isVague, type Fault } from './decision/faults.js'
+import { isVague, type ValueFault } from './decision/faults.js'
 import { findMissedRestore } from './decision/missed.js'
 import type { Delivered, Questions } from './decision/questions.js'
 import { recordRejection } from './decision/refusals.js'
-import type { Apply, Decision, Selection, Situation } from './decision/types.js'
+import type { Apply, ReplicaDecision, ValuesSelection, Situation } from './decision/types.js'
 import { Values } from './decision/values.js'
 import type { Ledger } from './ledger.js'
 import { lookUpMsMax, refusalsMax, searchMsMax, startLookUps } from './limits.js'
-import type { Snapshot } from './mirror.js'
+import type { MirrorSnapshot } from './mirror.js'
 import { isOwnWrite, PastWrites } from './past-writes.js'
 import type { Program } from './program.js'
-import type { Clock } from './time.js'
+import type { ReplicaClock } from './time.js'
 
 type Answers = {
   readonly [Name in keyof Questions]: (
@@ -22,13 +22,13 @@ type Answers = {
 class NoAnswer extends Error {}
 
 export class Inquiry {
-  readonly snapshot: Snapshot | undefined
+  readonly snapshot: MirrorSnapshot | undefined
   /** True if a node has failed to answer during the last decision, so that another may come out better. */
   isIncomplete = false
   readonly #program: Program
   readonly #past: PastWrites | undefined
-  readonly #clock: Clock
-  readonly #faults = new Map<string, Fault | null>()
+  readonly #clock: ReplicaClock
+  readonly #faults = new Map<string, ValueFault | null>()
   #refusingMs = 0
   #lookUpMs = 0
 
@@ -45,10 +45,10 @@ export class Inquiry {
   }
 
   constructor(
-    snapshot: Snapshot | undefined,
+    snapshot: MirrorSnapshot | undefined,
     program: Program,
     ledger: Ledger | undefined,
-    clock: Clock,
+    clock: ReplicaClock,
   ) {
     this.snapshot = snapshot
     this.#program = program
@@ -62,7 +62,7 @@ export class Inquiry {
     return this.#past?.staged ?? []
   }
 
-  /** Once a staged write is overwritten, no watch says when its stages reach the unit. */
+  /** Once a staged write is overwritten, no watch says when its stages reach the replica. */
   get mayBeOutdated(): boolean {
     return this.isIncomplete || this.staged.length > 0
   }
@@ -73,8 +73,8 @@ export class Inquiry {
     this.#program.forgetChecks?.()
   }
 
-  /** A unit without values ends if it finds none. So it asks again before it takes a node's silence for an answer. */
-  async decide(situation: Situation, signal: AbortSignal): Promise<Decision> {
+  /** A replica without values ends if it finds none. So it asks again before it takes a node's silence for an answer. */
+  async decide(situation: Situation, signal: AbortSignal): Promise<ReplicaDecision> {
     for (let left = startLookUps.attemptsMax; ; left--) {
       const decision = await this.#decideOnce(situation)
       const isUnknown = this.isIncomplete && decision.target === undefined
@@ -95,7 +95,7 @@ export class Inquiry {
     }
   }
 
-  async #decideOnce(situation: Situation): Promise<Decision> {
+  async #decideOnce(situation: Situation): Promise<ReplicaDecision> {
     this.isIncomplete = false
     this.#lookUpMs = 0
     return this.#run(situation).catch((thrown: unknown) => {
@@ -104,7 +104,7 @@ export class Inquiry {
     })
   }
 
-  async #run(situation: Situation): Promise<Decision> {
+  async #run(situation: Situation): Promise<ReplicaDecision> {
     const { values, early } = this.snapshot ?? {}
     const isAheadOfStages = early !== undefined && values !== early.delivered.values
     const asking = decide({ ...situation, isAheadOfStages })
@@ -116,7 +116,7 @@ export class Inquiry {
     return step.value
   }
 
-  async #check(values: Values): Promise<Fault | null> {
+  async #check(values: Values): Promise<ValueFault | null> {
     const edits = (this.snapshot?.values ?? new Values()).editsTo(values)
     const key = JSON.stringify([...edits])
     const known = this.#faults.get(key)
@@ -132,7 +132,10 @@ export class Inquiry {
   }
 
   /** The program does not wait long for this, because its values may be a rollback. */
-  async #writesSince(path: string, own: Selection): Promise<readonly Delivered[] | 'unknown'> {
+  async #writesSince(
+    path: string,
+    own: ValuesSelection,
+  ): Promise<readonly Delivered[] | 'unknown'> {
     const seen = (this.snapshot?.recent ?? []).flatMap((writes) => writes.get(path) ?? [])
     const first = seen.findLastIndex(({ before: value }, at) => {
       const revision = value?.revision ?? seen[at - 1]?.deliveredAt ?? 0
@@ -150,7 +153,7 @@ export class Inquiry {
   async #trace(
     past: PastWrites,
     path: string,
-    own: Selection,
+    own: ValuesSelection,
   ): Promise<readonly Delivered[] | 'unknown'> {
     const { values = new Values() } = this.snapshot ?? {}
     const newest = values.get(path)

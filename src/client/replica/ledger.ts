@@ -2,7 +2,7 @@
 import {
   deliveredAt,
   durationMs,
-  unitReportsTrigger,
+  replicaReportsTrigger,
   type ProposeBody,
   type Reader,
 } from '../../core/approval/index.js'
@@ -21,12 +21,12 @@ import type { Proofs, ProvenWrites } from '../api/proofs.js'
 import type { PastWrite } from './decision/questions.js'
 import { heldChangesMax, lookUpMsMax } from './limits.js'
 
-export type ClaimedWrite = Pick<PastWrite, 'changeId' | 'revision' | 'value'>
+export type LedgerWrite = Pick<PastWrite, 'changeId' | 'revision' | 'value'>
 
 /** Its calls reject while no node answers. They give nothing for what no node will show to this reader. */
 export interface Ledger {
   /** The writes of a path before a revision, or the latest with 0. The newest comes first. */
-  history(path: string, before: number, limit: number): Promise<readonly ClaimedWrite[]>
+  history(path: string, before: number, limit: number): Promise<readonly LedgerWrite[]>
   /** The writes of a change, and those of its rollback or end. */
   writesOf(changeId: string): Promise<readonly PastWrite[]>
   recentPaths(prefix: string): Promise<readonly string[]>
@@ -105,7 +105,7 @@ function automaticRollbackEnd(change: ProvenWrites, receipt: Receipt): number {
   const isSensitive =
     kind === 'emergency' || standing !== undefined || ops.some((op) => 'sealed' in op)
   if (isSensitive || change.takenBack !== undefined || grant?.plan !== 'inverse') return 0
-  if (grant.stays.length > 0 || !grant.triggers.includes(unitReportsTrigger)) return 0
+  if (grant.stays.length > 0 || !grant.triggers.includes(replicaReportsTrigger)) return 0
   // An old receipt does not show the later stages, so those that it lacks are taken to have begun on time.
   const begun = deliveryIn(receipt, change.changeId)?.moves.length ?? 1
   const stagesMs = stages.slice(begun - 1, -1).reduce((sum, { bake }) => sum + durationMs(bake), 0)

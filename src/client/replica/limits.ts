@@ -1,4 +1,4 @@
-/** Limits and timeouts of a unit. See docs/reference/limits.md#reporting-replicas. */
+/** Limits and timeouts of a replica. See docs/reference/limits.md#reporting-replicas. */
 
 /** Least time for a node to take a report, and for `health`. Exceeded: another node is tried; the replica is `failing`. */
 // Both may take as long as a heartbeat, if that is longer.
@@ -36,11 +36,11 @@ export const usualReportEveryMs = 2_000
 export const announceMsMax = 250
 /** Time for one call that asks for an earlier value. */
 export const lookUpMsMax = 5_000
-/** How a unit that has nothing to start with repeats such calls. They outlast an election or a node's restart. */
+/** How a replica that has nothing to start with repeats such calls. They outlast an election or a node's restart. */
 export const startLookUps = { attemptsMax: 6, pauseMs: 1_000 }
 /** The pauses after which refused values are tried again. `standIn` is the longest while a temporary value stands in. */
 export const retryMs = { min: 10_000, standIn: 30_000, max: 600_000 }
-/** The pauses between the listings of a unit that has started from stored values from which no watch can go on. */
+/** The pauses between the listings of a replica that has started from stored values from which no watch can go on. */
 export const listAgainMs = { minMs: 500, maxMs: 4_000 }
 /** The deliveries that one report offers to take past a stop. A label has room for no more. */
 export const passingMax = 6

@@ -9,23 +9,23 @@ import { termsOfBatch } from './ledger.js'
 type Batch = Extract<SettledEvent, { readonly kind: 'batch' }>
 type Write = Pick<Batch['written'][number], 'path' | 'modRevision' | 'content'>
 
-export interface Listing {
+export interface MirrorListing {
   readonly revision: number
   readonly entries: readonly Write[]
 }
 
-export interface Snapshot {
+export interface MirrorSnapshot {
   readonly values: Values
   /** The latest deliveries of the watch, by path. They only save asking a node for the same facts. */
   readonly recent: readonly ReadonlyMap<string, Delivered & { before: VersionedValue | null }>[]
-  /** Set by first-values.ts if the unit has taken the changes of these revisions ahead of their stages. */
-  readonly early?: { readonly delivered: Snapshot; readonly revisions: ReadonlySet<number> }
+  /** Set by first-values.ts if the replica has taken the changes of these revisions ahead of their stages. */
+  readonly early?: { readonly delivered: MirrorSnapshot; readonly revisions: ReadonlySet<number> }
 }
 
 const recentMax = 32
 
 /** True if `recent` has every delivery since the earlier snapshot. */
-export function continuesFrom({ recent }: Snapshot, earlier: Snapshot): boolean {
+export function continuesFrom({ recent }: MirrorSnapshot, earlier: MirrorSnapshot): boolean {
   const last = earlier.recent.at(-1)
   return last === undefined ? recent.length > 0 && recent.length < recentMax : recent.includes(last)
 }
@@ -36,8 +36,8 @@ export class Mirror {
   #revision: number
   /** The latest index that a node has said that it has. */
   #claimed = 0
-  #recent: Snapshot['recent'] = []
-  #snapshot: Snapshot | undefined
+  #recent: MirrorSnapshot['recent'] = []
+  #snapshot: MirrorSnapshot | undefined
 
   /** An earlier run has `seen` that revision. A node that is behind it could bring back what was rolled back. */
   constructor(start = new Values(), seen = 0) {
@@ -56,7 +56,7 @@ export class Mirror {
   }
 
   /** Returns a snapshot if the reader has caught up. It is the same object until the values change. */
-  take(event: SettledEvent): Snapshot | undefined {
+  take(event: SettledEvent): MirrorSnapshot | undefined {
     if (event.kind === 'snapshot') return this.replace(event)
     if (event.kind === 'started' || event.kind === 'resuming') return undefined
     if (event.kind === 'batch') this.#takeBatch(event)
@@ -68,7 +68,7 @@ export class Mirror {
    * A path that a listing lacks counts as deleted, unless its value is newer than everything listed: then the listing may
    * be stale. After a restore of the cluster, any value may have been undone.
    */
-  replace({ revision, entries }: Listing): Snapshot | undefined {
+  replace({ revision, entries }: MirrorListing): MirrorSnapshot | undefined {
     if (epochStartIndex(revision) > epochStartIndex(this.#revision)) this.#stored.clear()
     const listed = new Set(entries.map(({ path }) => path))
     const newest = entries.reduce((latest, { modRevision }) => Math.max(latest, modRevision), 0)
@@ -106,13 +106,13 @@ export class Mirror {
     return true
   }
 
-  #moveTo(revision: number, recent: Snapshot['recent']): void {
+  #moveTo(revision: number, recent: MirrorSnapshot['recent']): void {
     this.#revision = Math.max(this.#revision, revision)
     this.#recent = recent
     this.#snapshot = undefined
   }
 
-  #settled(): Snapshot | undefined {
+  #settled(): MirrorSnapshot | undefined {
     if (this.isBehind) return undefined
     this.#snapshot ??= { values: new Values(this.#revision, this.#stored), recent: this.#recent }
     return this.#snapshot

@@ -1,19 +1,19 @@
 /** Answers the questions about earlier writes (decision/questions.ts). The signed base of a change names what it replaced. */
 import { limits } from '../../core/approval/index.js'
-import type { Delivered, Found, PastWrite } from './decision/questions.js'
-import type { Selection } from './decision/types.js'
+import type { Delivered, FoundValue, PastWrite } from './decision/questions.js'
+import type { ValuesSelection } from './decision/types.js'
 import { isSame, type VersionedValue } from './decision/values.js'
-import type { ClaimedWrite, Ledger } from './ledger.js'
+import type { LedgerWrite, Ledger } from './ledger.js'
 import { heldChangesMax, missedWritesMax } from './limits.js'
 
 /** Finding the deletion before a write takes a call. In a larger change, only a path that is missed gets one. */
 const searchedWritesMax = 32
 
-/** Reports whether a path had the unit's own value after this write. The same content may have been written again later. */
+/** Reports whether a path had the replica's own value after this write. The same content may have been written again later. */
 export function isOwnWrite(
-  { values }: Selection,
+  { values }: ValuesSelection,
   path: string,
-  { value, revision }: Omit<ClaimedWrite, 'changeId'>,
+  { value, revision }: Omit<LedgerWrite, 'changeId'>,
 ): boolean {
   const own = values.get(path)
   return revision <= (own ?? values).revision && isSame(value, own)
@@ -26,7 +26,7 @@ export class PastWrites {
   readonly #writes = new Map<string, PastWrite>()
   readonly #read = new Set<string>()
   readonly #missed = new Set<string>()
-  readonly #histories = new Map<string, readonly ClaimedWrite[]>()
+  readonly #histories = new Map<string, readonly LedgerWrite[]>()
   readonly #recentPaths = new Map<string, readonly string[]>()
 
   /** The changes of the `early` revisions count as delivered, whatever their stages. */
@@ -35,16 +35,16 @@ export class PastWrites {
     this.#early = early
   }
 
-  /** The revisions of the writes that it has read, and whose stages have not reached the unit. */
+  /** The revisions of the writes that it has read, and whose stages have not reached the replica. */
   get staged(): readonly number[] {
     const writes = [...this.#writes.values()].filter((write) => this.#isStaged(write))
     return [...new Set(writes.map(({ revision }) => revision))]
   }
 
-  /** Gives only the last write if the unit's own is not among the latest. */
+  /** Gives only the last write if the replica's own is not among the latest. */
   async between(
     path: string,
-    own: Selection,
+    own: ValuesSelection,
     newest: VersionedValue | undefined,
   ): Promise<readonly Delivered[] | 'unknown'> {
     const last = await this.#writeOf(path, newest)
@@ -69,13 +69,13 @@ export class PastWrites {
     return (latest?.revision ?? 0) < revision
   }
 
-  async originOf(path: string, value: VersionedValue | undefined): Promise<Found> {
+  async originOf(path: string, value: VersionedValue | undefined): Promise<FoundValue> {
     if (value === undefined) this.#missed.add(path)
     const write = await this.#writeOf(path, value)
     return typeof write === 'string' ? write : this.#throughRollbacks(write)
   }
 
-  async before(write: PastWrite): Promise<Found> {
+  async before(write: PastWrite): Promise<FoundValue> {
     const {
       path,
       revision,
@@ -95,7 +95,7 @@ export class PastWrites {
     return isSkipped ? this.before(earlier) : this.#throughRollbacks(earlier)
   }
 
-  async beforeRepeats(write: PastWrite): Promise<Found> {
+  async beforeRepeats(write: PastWrite): Promise<FoundValue> {
     const { path, revision, value } = write
     const history = await this.#history(path, revision, missedWritesMax)
     const at = history.findIndex((one) => !isSame(one.value, value))
@@ -108,7 +108,7 @@ export class PastWrites {
   }
 
   async setSince(write: PastWrite): Promise<number> {
-    let oldest: ClaimedWrite = write
+    let oldest: LedgerWrite = write
     for (const one of await this.#history(write.path, write.revision, heldChangesMax)) {
       // A deletion that its own change has undone is no break.
       if (one.value === null && one.changeId !== oldest.changeId) break
@@ -128,7 +128,7 @@ export class PastWrites {
   }
 
   /** Returns the write that gave the path this value, which may be a rollback. */
-  async #writeOf(path: string, value: VersionedValue | undefined): Promise<Found> {
+  async #writeOf(path: string, value: VersionedValue | undefined): Promise<FoundValue> {
     const known = value && this.#writes.get(keyOf(path, value.revision))
     if (known !== undefined && isSame(known.value, value)) return known
     const history = await this.#history(path, value ? value.revision + 1 : 0, missedWritesMax)
@@ -138,9 +138,9 @@ export class PastWrites {
     return typeof write === 'object' && isSame(write.value, value) ? write : 'unknown'
   }
 
-  async #throughRollbacks(write: PastWrite): Promise<Found> {
+  async #throughRollbacks(write: PastWrite): Promise<FoundValue> {
     if (write.undoes === undefined) return write
-    let earlier: Found = write
+    let earlier: FoundValue = write
     let ended: PastWrite | undefined
     // It also passes over the changes beneath it that were extended, or whose time is over.
     for (
@@ -164,7 +164,7 @@ export class PastWrites {
   }
 
   /** A signed base does not name a deletion, which may be held back or have ended too. */
-  async #deletionBefore({ path, revision, group }: PastWrite): Promise<Found> {
+  async #deletionBefore({ path, revision, group }: PastWrite): Promise<FoundValue> {
     if (group.length > searchedWritesMax && !this.#missed.has(path)) return 'unset'
     const [claimed] = await this.#history(path, revision, 1)
     if (claimed === undefined || claimed.revision >= revision) return 'unset'
@@ -172,7 +172,7 @@ export class PastWrites {
     return typeof write === 'object' && write.value === null ? write : 'unset'
   }
 
-  async #writeAt(path: string, revision: number | undefined): Promise<Found> {
+  async #writeAt(path: string, revision: number | undefined): Promise<FoundValue> {
     if (revision === undefined) return 'unknown'
     const known = this.#writes.get(keyOf(path, revision))
     if (known !== undefined) return known
@@ -180,14 +180,14 @@ export class PastWrites {
     return claimed === undefined ? 'unknown' : this.#writeIn(claimed.changeId, path, revision)
   }
 
-  async #history(path: string, before: number, limit: number): Promise<readonly ClaimedWrite[]> {
+  async #history(path: string, before: number, limit: number): Promise<readonly LedgerWrite[]> {
     const key = `${keyOf(path, before)} ${limit}`
     const history = this.#histories.get(key) ?? (await this.#ledger.history(path, before, limit))
     this.#histories.set(key, history)
     return history
   }
 
-  async #writeIn(changeId: string, path: string, revision: number): Promise<Found> {
+  async #writeIn(changeId: string, path: string, revision: number): Promise<FoundValue> {
     for (const write of this.#read.has(changeId) ? [] : await this.#ledger.writesOf(changeId)) {
       const key = keyOf(write.path, write.revision)
       if (!this.#writes.has(key)) this.#writes.set(key, write)

@@ -1,25 +1,30 @@
-/** Words for the log and for the cluster why a unit does not run the cluster's values. */
+/** Words for the log and for the cluster why a replica does not run the cluster's values. */
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { wasTried, type Fault } from './decision/faults.js'
-import type { Choice, HeldChange, Obstacle, Selection } from './decision/types.js'
+import { wasTried, type ValueFault } from './decision/faults.js'
+import type {
+  ValuesChoice,
+  HeldChange,
+  ReplicaObstacle,
+  ValuesSelection,
+} from './decision/types.js'
 import { isUnset, type Values } from './decision/values.js'
 import type { Program } from './program.js'
-import type { DatedProblem, UnitState } from './reporter.js'
+import type { DatedProblem, ReportedReplicaState } from './reporter.js'
 
-export interface Problem {
+export interface ReportedProblem {
   readonly kind: 'refused' | 'reverted'
   readonly revision: number
   readonly why: string
 }
 
-/** What a unit knows of itself. */
-export interface Position {
-  readonly choice: Choice
+/** What a replica knows of itself. */
+export interface ProblemPosition {
+  readonly choice: ValuesChoice
   readonly snapshot: Values | undefined
-  readonly running: Selection | undefined
+  readonly running: ValuesSelection | undefined
   /** What the program is known to use, and how it fails with that. */
-  readonly used: Pick<Selection, 'upTo' | 'ahead'> | undefined
+  readonly used: Pick<ValuesSelection, 'upTo' | 'ahead'> | undefined
   readonly failure: DatedProblem | undefined
 }
 
@@ -27,27 +32,31 @@ export function whyOf({ message, details: { why } }: CountersignError): string {
   return typeof why === 'string' ? why : message
 }
 
-const causeOf = ({ error }: Fault): unknown => error.details['cause'] ?? error.code
+const causeOf = ({ error }: ValueFault): unknown => error.details['cause'] ?? error.code
 
-/** True if the unit only misses its first values. They may not be approved yet, so nothing is blamed. */
-export function isWaiting({ choice: { target, obstacle }, snapshot, running }: Position): boolean {
+/** True if the replica only misses its first values. They may not be approved yet, so nothing is blamed. */
+export function isWaiting({
+  choice: { target, obstacle },
+  snapshot,
+  running,
+}: ProblemPosition): boolean {
   if (target !== undefined || obstacle === undefined || !isUnset(running?.values ?? []))
     return false
   const { fault } = obstacle
   return isUnset(snapshot ?? []) || causeOf(fault) === 'UNKNOWN_PATH'
 }
 
-const obstacleOf = (held: HeldChange | undefined): Obstacle | undefined =>
+const obstacleOf = (held: HeldChange | undefined): ReplicaObstacle | undefined =>
   held && { revision: held.deliveredAt, fault: held.fault }
 
-const blamedIn = (target: Choice['target']): readonly HeldChange[] =>
+const blamedIn = (target: ValuesChoice['target']): readonly HeldChange[] =>
   (target?.held ?? []).filter(({ isPutOff }) => !isPutOff)
 
-/** Returns what other units should not try, or cannot take either. A change that a check holds back harms nobody. */
-export const harmIn = ({ obstacle, target }: Choice): Obstacle | undefined =>
+/** Returns what other replicas should not try, or cannot take either. A change that a check holds back harms nobody. */
+export const harmIn = ({ obstacle, target }: ValuesChoice): ReplicaObstacle | undefined =>
   obstacle ?? obstacleOf(blamedIn(target).findLast(({ fault }) => wasTried(fault)))
 
-export function problemOf(position: Position): Problem | undefined {
+export function problemOf(position: ProblemPosition): ReportedProblem | undefined {
   const { choice, snapshot, running } = position
   const found = harmIn(choice) ?? obstacleOf(blamedIn(choice.target).at(-1))
   if (found === undefined || isWaiting(position)) return undefined
@@ -58,11 +67,11 @@ export function problemOf(position: Position): Problem | undefined {
   return { kind, revision, why: lead + whyOf(fault.error) }
 }
 
-export function stateOf(position: Position, restarts: boolean): UnitState {
+export function stateOf(position: ProblemPosition, restarts: boolean): ReportedReplicaState {
   const { choice, running, used, failure } = position
   const { upTo: revision = 0, ahead = [] } = used ?? {}
   const { target = running } = choice
-  // With revision 0, the nodes would take a held change for a unit that cannot start.
+  // With revision 0, the nodes would take a held change for a replica that cannot start.
   const held = revision === 0 ? [] : (target?.held ?? [])
   const deliveriesOf = (isTried: boolean): readonly number[] =>
     held
@@ -81,7 +90,11 @@ export function stateOf(position: Position, restarts: boolean): UnitState {
 }
 
 /** A report has one problem. A refusal may last for long, and must not hide that the program is down. */
-function worseOf(choice: Choice, refusal: Problem, failure: DatedProblem): DatedProblem {
+function worseOf(
+  choice: ValuesChoice,
+  refusal: ReportedProblem,
+  failure: DatedProblem,
+): DatedProblem {
   if (harmIn(choice) === undefined || refusal.revision < failure.revision) return failure
   if (choice.obstacle !== undefined || failure.kind !== 'failing') return refusal
   // The values that it gave up may have ended the program, so their turns must stay stopped.
@@ -96,7 +109,7 @@ interface Notice {
 }
 
 export function noticesOf(
-  { target, obstacle, warning }: Choice,
+  { target, obstacle, warning }: ValuesChoice,
   waits: boolean,
 ): readonly Notice[] {
   const notices = blamedIn(target).map((held): Notice => ({
@@ -137,7 +150,7 @@ function heldError({ changeId, revision, fault, unproven }: HeldChange): Counter
  * Returns the error with which a job ends if these are not the cluster's values. A service gets the right ones once the
  * fault is fixed, but a job would have done its whole work with the old ones.
  */
-export function outdatedError({ target, obstacle }: Choice): CountersignError | undefined {
+export function outdatedError({ target, obstacle }: ValuesChoice): CountersignError | undefined {
   const held = blamedIn(target).at(-1) ?? target?.held.at(-1)
   const fault = obstacle?.fault ?? held?.fault
   if (fault === undefined) return undefined
@@ -151,13 +164,13 @@ export function outdatedError({ target, obstacle }: Choice): CountersignError | 
   return new CountersignError('VALUES_REFUSED', message, { details, cause: fault.error })
 }
 
-function correctionOf(fault: Fault): string {
+function correctionOf(fault: ValueFault): string {
   const advice = adviceOf(fault)
   return advice === undefined ? 'Correct' : `${advice} Otherwise correct`
 }
 
-/** The value may be right, and the unit's identity or template wrong. */
-function adviceOf(fault: Fault): string | undefined {
+/** The value may be right, and the replica's identity or template wrong. */
+function adviceOf(fault: ValueFault): string | undefined {
   const [cause, { next }] = [causeOf(fault), fault.error.details]
   if (cause === 'CANNOT_OPEN') return 'If the service has got a new identity, restart it.'
   return cause === 'INPUT_INVALID' && typeof next === 'string' ? next : undefined

@@ -1,13 +1,13 @@
-/** What the library, `exec` and the file agent do for a unit: they check, apply and probe. They choose no values. */
+/** What the library, `exec` and the file agent do for a replica: they check, apply and probe. They choose no values. */
 import type { RequestCounts } from '../../core/approval/index.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
-import type { Reads } from '../../base/prefixes.js'
+import type { ReadPrefixes } from '../../base/prefixes.js'
 import { Undeliverable } from '../../domain/formats/settings/undeliverable.js'
-import type { Fault } from './decision/faults.js'
-import type { Apply, Health, Traits } from './decision/types.js'
+import type { ValueFault } from './decision/faults.js'
+import type { Apply, ProgramHealth, Traits } from './decision/types.js'
 import type { Values } from './decision/values.js'
 
-export interface Step {
+export interface ProgramStep {
   readonly reason: Apply['reason'] | 'comparison'
   readonly values: Values
   /** What the program must be left with if it rejects the values. Undefined means what it has. */
@@ -18,7 +18,7 @@ export interface Step {
   readonly isMakeshift: boolean
   /** Set if they lack a change that a node has delivered. A job fails with this error. */
   readonly outdated?: CountersignError | undefined
-  /** Works out what the unit would choose if the program rejected them, and what if it rejected that too. */
+  /** Works out what the replica would choose if the program rejected them, and what if it rejected that too. */
   readonly alternatives: () => AsyncIterable<Values> | Iterable<Values>
 }
 
@@ -30,25 +30,25 @@ export interface Rejection {
 
 export interface Program {
   /** It changes nothing, and may be asked about values that the program will never get. */
-  check(values: Values): Promise<Fault | null>
+  check(values: Values): Promise<ValueFault | null>
   /** Results of earlier checks no longer hold, because a check may also read other files. */
   forgetChecks?(): void
   /** Default: all new values restart or reload the program. */
   interrupts?(values: Values): Promise<boolean>
-  /** After `later` it calls `Unit.wake`, and the unit decides again, because a rollback may have come meanwhile. */
-  apply(step: Step): Promise<'taken' | 'later' | Rejection>
+  /** After `later` it calls `Unit.wake`, and the replica decides again, because a rollback may have come meanwhile. */
+  apply(step: ProgramStep): Promise<'taken' | 'later' | Rejection>
   /** The next values are to restart or reload the program as if these paths had changed. */
   expectRestart(paths: readonly string[]): void
   /** Begins to find out how the program does with the values that it has now, for `Unit.runsWith` and `Unit.noteHealth`. */
   probe(values: Values): void
-  health(): Health
+  health(): ProgramHealth
   /** Returns the latest counts. Undefined while nothing counts the program's requests. */
   requests?(): RequestCounts | undefined
-  /** The longest delays, of which the unit takes a random share. Default: none. */
+  /** The longest delays, of which the replica takes a random share. Default: none. */
   delays?(): Pick<Traits, 'delayMs' | 'spreadMs'>
   problem(error: CountersignError): void
   warn(text: string): void
-  /** Says why a reporting unit has no first values yet. */
+  /** Says why a reporting replica has no first values yet. */
   waiting(why: string): void
 }
 
@@ -56,9 +56,9 @@ export interface Program {
 export function refusalBy(
   thrown: unknown,
   { revision }: Values,
-  prefixes: Reads,
+  prefixes: ReadPrefixes,
   why = messageOf(thrown),
-): Fault {
+): ValueFault {
   const message = `The service has refused the values of index ${revision}: ${why}`
   const details = { why, ...(thrown instanceof CountersignError && { cause: thrown.code }) }
   const error = new CountersignError('VALUES_REFUSED', message, { details })
@@ -72,7 +72,7 @@ export function faultOf(
   error: CountersignError,
   prefix: string,
   reads: readonly string[],
-): Fault {
+): ValueFault {
   if (thrown instanceof Undeliverable) {
     const { isClash, ...blame } = thrown.blame
     return { kind: isClash === true ? 'clash' : 'named', error, ...blame }

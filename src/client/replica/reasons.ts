@@ -1,4 +1,4 @@
-/** Keeps the secrets that a unit has opened out of the reasons that it reports. */
+/** Keeps the secrets that a replica has opened out of the reasons that it reports. */
 import { openSealed, type SealedContent } from '../api/index.js'
 
 /** A parser's error often quotes only a part of its input, so parts of this length are hidden too. */

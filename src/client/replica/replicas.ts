@@ -1,16 +1,16 @@
 /**
  * Asks a node what the other replicas of a service leave out. The answer only names changes. Their writes come from
- * receipts, and a unit tries them itself as soon as its program can tell.
+ * receipts, and a replica tries them itself as soon as its program can tell.
  */
 import type { CountersignClient } from '../api/index.js'
-import type { LeftOut } from '../../domain/rollouts/index.js'
+import type { LeftOutChanges } from '../../domain/rollouts/index.js'
 import type { PastWrite } from './decision/questions.js'
 import type { Ledger } from './ledger.js'
 import { heartbeatMsMin, refusalsKeptMax } from './limits.js'
 import type { Reporter } from './reporter.js'
 
 /** Gives the writes of each such change, and nothing if no node knows of one. */
-export type AskReplicas = (kind: keyof LeftOut) => Promise<readonly (readonly PastWrite[])[]>
+export type AskReplicas = (kind: keyof LeftOutChanges) => Promise<readonly (readonly PastWrite[])[]>
 
 export function replicasOf(
   reporter: Pick<Reporter, 'turnsAt'> | undefined,
@@ -28,7 +28,7 @@ export function replicasOf(
   return (kind) => read(kind).catch(() => [])
 }
 
-/** An edge lists no changes, so only the replicas can point a new unit there to a deletion that its check refuses. */
+/** An edge lists no changes, so only the replicas can point a new replica there to a deletion that its check refuses. */
 export function withReplicas(
   ledger: Ledger | undefined,
   ask: AskReplicas | undefined,

@@ -1,6 +1,6 @@
 /**
- * Tells the cluster what one unit runs with: at once after each change of its state, and as a heartbeat. A report that
- * fails changes nothing for the unit.
+ * Tells the cluster what one replica runs with: at once after each change of its state, and as a heartbeat. A report that
+ * fails changes nothing for the replica.
  */
 import { randomBytes } from 'node:crypto'
 import {
@@ -15,8 +15,8 @@ import {
   type ReportedAttempt,
   type ReportedTurn,
   type RequestCounts,
-  type UnitProblem,
-  type UnitReport,
+  type ReplicaProblem,
+  type ReplicaReport,
 } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { errorTable } from '../../base/error-table.js'
@@ -33,8 +33,8 @@ import {
   leaveMsMax,
   usualReportEveryMs,
 } from './limits.js'
-import { realClock, withinTime, type Clock } from './time.js'
-import type { AskNode } from './turns.js'
+import { realClock, withinTime, type ReplicaClock } from './time.js'
+import type { AskNodeForTurn } from './turns.js'
 
 export interface ReporterOptions {
   readonly client: Pick<CountersignClient, 'report'>
@@ -53,7 +53,7 @@ export interface ReporterOptions {
   readonly health: { readonly ask: () => unknown; readonly withinMs?: number } | undefined
   /** Called when the service turns unhealthy, and when it recovers. */
   readonly healthChanged?: () => void
-  /** Returns the changes that the unit lacks because it cannot verify them. */
+  /** Returns the changes that the replica lacks because it cannot verify them. */
   readonly skipped?: () => readonly { readonly revision: number }[] | undefined
   /** Returns the latest counts. They go with each report, and cause none. */
   readonly requests?: (() => RequestCounts | undefined) | undefined
@@ -63,17 +63,17 @@ export interface ReporterOptions {
   readonly refused: (error: CountersignError) => void
   /** For a process that ends after one update while its service goes on. Its next start is then not taken for a crash. */
   readonly isOnce?: boolean
-  readonly clock?: Clock
+  readonly clock?: ReplicaClock
 }
 
 export type AskForOrder = (deadlineMs: number, signal: AbortSignal) => Promise<Turn>
 
-export interface DatedProblem extends UnitProblem {
+export interface DatedProblem extends ReplicaProblem {
   /** When the harm began, by the steady clock. Each report turns it into `forMs`. */
   readonly since?: number | undefined
 }
 
-export interface UnitState {
+export interface ReportedReplicaState {
   /** The program has each delivery up to this revision, apart from those in the next two lists. */
   readonly revision: number
   /** What its check refuses, and what it has tried and given up. Only the second stops the turns of the others. */
@@ -89,11 +89,12 @@ export interface UnitState {
   readonly attempt?: ReportedAttempt | undefined
 }
 
-const latestIn = ({ revision, ahead = [] }: UnitState): number => maxOf([revision, ...ahead])
+const latestIn = ({ revision, ahead = [] }: ReportedReplicaState): number =>
+  maxOf([revision, ...ahead])
 
 export class Reporter {
   readonly #options: ReporterOptions
-  readonly #clock: Clock
+  readonly #clock: ReplicaClock
   readonly #everyMs: number
   readonly #runId = randomBytes(16).toString('hex')
   readonly #dates: ReportDates
@@ -102,7 +103,7 @@ export class Reporter {
   readonly #stop = new AbortController()
   /** Aborted when there is something new to report. */
   #wake = new AbortController()
-  #state: UnitState = { revision: 0 }
+  #state: ReportedReplicaState = { revision: 0 }
   /** When it last took newer values. If it goes back from them, the harm began then. */
   #appliedAt: number | undefined
   #unwell: DatedProblem | undefined
@@ -159,17 +160,17 @@ export class Reporter {
     await waiting.catch(() => undefined)
   }
 
-  /** Returns how this unit asks for its turn. `client` must be allowed to read what the unit reads. */
-  turnsAt(client: Pick<CountersignClient, 'turn'>, isInPlace: boolean): AskNode {
-    const unit = this.#asker()
+  /** Returns how this replica asks for its turn. `client` must be allowed to read what the replica reads. */
+  turnsAt(client: Pick<CountersignClient, 'turn'>, isInPlace: boolean): AskNodeForTurn {
+    const replica = this.#asker()
     return ({ wasStopped, ...question }, signal) =>
       client.turn(
-        { ...unit, ...question, isInPlace: isInPlace && !wasStopped },
+        { ...replica, ...question, isInPlace: isInPlace && !wasStopped },
         { signal, deadlineMs: lookUpMsMax },
       )
   }
 
-  /** Returns how this unit asks about a comparison while it fails. */
+  /** Returns how this replica asks about a comparison while it fails. */
   ordersAt(client: Pick<CountersignClient, 'turn'>): AskForOrder {
     const question = { ...this.#asker(), running: 0, revision: 0, waitedMs: 0, isInPlace: false }
     return (deadlineMs, signal) =>
@@ -196,7 +197,7 @@ export class Reporter {
     if (!signal.aborted) await this.checkHealth()
   }
 
-  set(state: UnitState): void {
+  set(state: ReportedReplicaState): void {
     const before = this.#state
     this.#state = state
     const isSame = state.revision === before.revision && latestIn(state) === latestIn(before)
@@ -289,7 +290,7 @@ export class Reporter {
   async #send(how: Parameters<CountersignClient['report']>[1], hasLeft: boolean): Promise<void> {
     const { client, key, refused } = this.#options
     try {
-      const plain = { everyMs: this.#everyMs, units: [await this.#unit(hasLeft)] }
+      const plain = { everyMs: this.#everyMs, units: [await this.#replica(hasLeft)] }
       if (key === undefined) await client.report(plain, how)
       else {
         await this.#dates.send(async (date) =>
@@ -314,7 +315,7 @@ export class Reporter {
     return (await signAsync(composeReport({ ...head, ...dated }), signer)).envelope
   }
 
-  async #unit(hasLeft: boolean): Promise<UnitReport> {
+  async #replica(hasLeft: boolean): Promise<ReplicaReport> {
     const { reader, reads, isOnce = false } = this.#options
     const { revision, heldBack = [] } = this.#state
     const details = this.#details()
@@ -360,7 +361,7 @@ export class Reporter {
     })
   }
 
-  #dated(given: DatedProblem | undefined): UnitProblem | undefined {
+  #dated(given: DatedProblem | undefined): ReplicaProblem | undefined {
     if (given === undefined) return undefined
     const { since = given.kind === 'reverted' ? this.#appliedAt : undefined, ...problem } = given
     if (since === undefined) return problem
@@ -380,6 +381,6 @@ const ifTrue = (value: boolean | undefined): true | undefined => value === true 
 const newestOf = (revisions: readonly number[] = []): readonly number[] | undefined =>
   revisions.length === 0 ? undefined : revisions.slice(-limits.reportRevisionsMax)
 
-function isSameProblem(a: UnitProblem | undefined, b: typeof a): boolean {
+function isSameProblem(a: ReplicaProblem | undefined, b: typeof a): boolean {
   return a?.kind === b?.kind && a?.revision === b?.revision && a?.why === b?.why
 }

@@ -1,4 +1,4 @@
-/** When a unit tries again what it has refused. The pauses grow, and begin again with each snapshot. */
+/** When a replica tries again what it has refused. The pauses grow, and begin again with each snapshot. */
 import { retryMs } from './limits.js'
 
 export class Retries {

@@ -1,7 +1,7 @@
-/** Reads the changes that are approved, but whose stages have not reached a unit. Its watch says nothing of them. */
+/** Reads the changes that are approved, but whose stages have not reached a replica. Its watch says nothing of them. */
 import { isLayoutPath } from '../../core/approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import { covers, prefixesIn, watchedIn, type Range } from '../../base/prefixes.js'
+import { covers, prefixesIn, watchedIn, type PathRange } from '../../base/prefixes.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import { valueOf, type CountersignClient } from '../api/index.js'
 import { isUnset, type Edits, type Values, type VersionedValue } from './decision/values.js'
@@ -12,16 +12,16 @@ export interface StagedChange {
   /** The revision that wrote it. */
   readonly revision: number
   readonly edits: Edits
-  /** True if it sets the first values of the unit's own prefix, or only such of its other prefixes. */
+  /** True if it sets the first values of the replica's own prefix, or only such of its other prefixes. */
   readonly isFirst: boolean
 }
 
-export interface StagedSource extends Range {
-  /** It verifies what it lists, if the unit verifies at all. */
+export interface StagedSource extends PathRange {
+  /** It verifies what it lists, if the replica verifies at all. */
   readonly client: Pick<CountersignClient, 'list' | 'status'>
   /** Lists without verifying, to find out cheaply that nothing is staged. No receipt would show that. */
   readonly plain?: Pick<CountersignClient, 'list'>
-  /** The node or edge that the unit follows. */
+  /** The node or edge that the replica follows. */
   readonly address?: () => string | undefined
   /** That of a reader without a name, which gets each change with its last stage. */
   readonly ledger: Ledger | undefined

@@ -1,23 +1,23 @@
-/** The record of a unit as JSON. The files of releases 0.3 and 0.4 open as a record too. */
+/** The record of a replica as JSON. The files of releases 0.3 and 0.4 open as a record too. */
 import { maxOf } from '../../base/lists.js'
-import type { Range } from '../../base/prefixes.js'
+import type { PathRange } from '../../base/prefixes.js'
 import type { Json } from '../../core/signing/index.js'
 import { revertedWhy } from './decision/cut-offs.js'
 import { emptyRecord } from './decision/record.js'
-import type { Refusal, Selection, UnitRecord } from './decision/types.js'
+import type { RefusedValues, ValuesSelection, ReplicaRecord } from './decision/types.js'
 import { isReadBy, isUnset, Values, type VersionedValue } from './decision/values.js'
 import { formerKeptMs, retryRevertedMs } from './limits.js'
 
 type StoredEdits = readonly (readonly [string, VersionedValue | null])[]
 
-interface StoredPosition extends Partial<Pick<Selection, 'upTo' | 'ahead'>> {
+interface StoredPosition extends Partial<Pick<ValuesSelection, 'upTo' | 'ahead'>> {
   readonly revision: number
-  /** True if no watch can go on from these values. They leave something out, or come from another unit. */
+  /** True if no watch can go on from these values. They leave something out, or come from another replica. */
   readonly needsListing?: boolean
 }
 
 export interface StoredRecord
-  extends StoredPosition, Partial<Pick<UnitRecord, 'verdict' | 'isOver' | 'refused' | 'ends'>> {
+  extends StoredPosition, Partial<Pick<ReplicaRecord, 'verdict' | 'isOver' | 'refused' | 'ends'>> {
   /** The running values. */
   readonly values: readonly (readonly [string, VersionedValue])[]
   readonly good?:
@@ -31,11 +31,11 @@ export interface StoredRecord
     readonly before: number
     readonly undo: StoredEdits
   }[]
-  readonly reverted?: Omit<Refusal, 'kind' | 'why'>
+  readonly reverted?: Omit<RefusedValues, 'kind' | 'why'>
 }
 
-/** Returns undefined if the unit has never had values. */
-export function storedOf(record: UnitRecord): StoredRecord | undefined {
+/** Returns undefined if the replica has never had values. */
+export function storedOf(record: ReplicaRecord): StoredRecord | undefined {
   const { running, good, verdict, isOver, refused, ends } = record
   if (running === undefined) return undefined
   return {
@@ -54,16 +54,21 @@ export function storedOf(record: UnitRecord): StoredRecord | undefined {
   }
 }
 
-function positionOf({ values: { revision }, isWhole, upTo, ahead }: Selection): StoredPosition {
+function positionOf({
+  values: { revision },
+  isWhole,
+  upTo,
+  ahead,
+}: ValuesSelection): StoredPosition {
   return { revision, ...(!isWhole && { needsListing: true, upTo, ahead }) }
 }
 
-export function recordOf(stored: StoredRecord | undefined, nowMs: number): UnitRecord {
+export function recordOf(stored: StoredRecord | undefined, nowMs: number): ReplicaRecord {
   if (stored === undefined) return emptyRecord
   const values = new Values(stored.revision, stored.values)
   const { verdict = 'healthy', isOver = false, ends = [], reverted } = stored
   const { good, unconfirmed } = stored.verdict ? stored : earlierIn(stored, values, nowMs)
-  const selectionAt = (position: StoredPosition, its: Values): Selection => {
+  const selectionAt = (position: StoredPosition, its: Values): ValuesSelection => {
     const { revision, upTo = revision, ahead = [] } = position
     const isWhole = stored.needsListing !== true && position.needsListing !== true
     return { values: its, isWhole, upTo, ahead, held: [] }
@@ -90,14 +95,14 @@ export function recordOf(stored: StoredRecord | undefined, nowMs: number): UnitR
   }
 }
 
-/** Returns the record for a unit that now reads this range, or undefined if none of its values is left. */
+/** Returns the record for a replica that now reads this range, or undefined if none of its values is left. */
 export function narrowedTo(
-  range: Range,
+  range: PathRange,
   stored: StoredRecord,
   nowMs: number,
 ): StoredRecord | undefined {
   const { running, good, ends, ...rest } = recordOf(stored, nowMs)
-  const narrow = <Kept extends Selection>(kept: Kept): Kept => {
+  const narrow = <Kept extends ValuesSelection>(kept: Kept): Kept => {
     const read = [...kept.values].filter(([path]) => isReadBy(range, path))
     return { ...kept, values: new Values(kept.values.revision, read), isWhole: false }
   }

@@ -1,8 +1,8 @@
-/** The clock of a unit, which a test replaces, and time limits for the code of a service. */
+/** The clock of a replica, which a test replaces, and time limits for the code of a service. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { steadyNow } from '../../base/steady-time.js'
 
-export interface Clock {
+export interface ReplicaClock {
   /** It never jumps, so it measures durations. As a date, it is as right as the wall clock was at the start. */
   now(): number
   /** The wall clock, if that can differ from `now`. */
@@ -11,7 +11,7 @@ export interface Clock {
   pause(ms: number, signal: AbortSignal): Promise<void>
 }
 
-export const realClock: Clock = {
+export const realClock: ReplicaClock = {
   now: steadyNow,
   wallMs: () => Date.now(),
   pause: (ms, signal) => delay(ms, undefined, { signal, ref: false }).catch(() => undefined),

@@ -1,15 +1,15 @@
-/** Asks the nodes for a turn, and holds what the unit's reports say of it. decision/pace.ts says what follows from an answer. */
+/** Asks the nodes for a turn, and holds what the replica's reports say of it. decision/pace.ts says what follows from an answer. */
 import type { ReportedTurn } from '../../core/approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Turn, TurnQuestion } from '../../domain/rollouts/index.js'
 import type { Apply, AskForTurn, TurnState } from './decision/types.js'
 import { turnUnansweredMsMax } from './limits.js'
-import type { Clock } from './time.js'
+import type { ReplicaClock } from './time.js'
 
 const askAgainMs = { min: 50, unanswered: 1000, max: 30_000 }
 
-export type AskNode = (
+export type AskNodeForTurn = (
   question: Pick<TurnQuestion, 'running' | 'revision' | 'waitedMs'> & {
     readonly wasStopped: boolean
   },
@@ -17,13 +17,13 @@ export type AskNode = (
 ) => Promise<Turn>
 
 interface TurnsOptions {
-  /** Undefined for a unit that takes no turns. */
-  readonly ask: AskNode | undefined
+  /** Undefined for a replica that takes no turns. */
+  readonly ask: AskNodeForTurn | undefined
   /** Sends a report, and resolves when a node has it or is slow to take it. */
   readonly announce: (turn: ReportedTurn | undefined) => Promise<void> | undefined
   readonly answered: () => void
   readonly warn: (text: string) => void
-  readonly clock: Clock
+  readonly clock: ReplicaClock
 }
 
 interface Asked {
@@ -46,7 +46,7 @@ export class Turns {
     return this.#state
   }
 
-  /** True from when the unit takes values in its turn until the verdict on them. */
+  /** True from when the replica takes values in its turn until the verdict on them. */
   get isTaking(): boolean {
     return this.#reported?.state === 'taking'
   }
@@ -82,7 +82,7 @@ export class Turns {
     if (awaitsReport) await sent
   }
 
-  /** The answer is used up, or there is nothing to take any more. With `isStopped`, the unit stays behind its stop. */
+  /** The answer is used up, or there is nothing to take any more. With `isStopped`, the replica stays behind its stop. */
   leave(isStopped = false): void {
     this.stopAsking()
     const { answer } = this.#state
@@ -90,7 +90,7 @@ export class Turns {
     if (!this.isTaking) void this.#say(undefined)
   }
 
-  /** It is known how the unit does with the values that it took last. */
+  /** It is known how the replica does with the values that it took last. */
   end(): void {
     if (this.isTaking) void this.#say(undefined)
   }
@@ -106,7 +106,7 @@ export class Turns {
     return this.#options.announce(turn)
   }
 
-  /** The report keeps the first revision, by which the nodes know for what the unit has waited longest. */
+  /** The report keeps the first revision, by which the nodes know for what the replica has waited longest. */
   #sayWaiting({ revision, alone }: AskForTurn): void {
     const isStopped = this.#state.answer?.state === 'stopped'
     void this.#say({
@@ -117,7 +117,7 @@ export class Turns {
     })
   }
 
-  async #poll(asked: Asked, ask: AskNode): Promise<void> {
+  async #poll(asked: Asked, ask: AskNodeForTurn): Promise<void> {
     const { clock, answered, warn } = this.#options
     const { signal } = asked.cancelled
     while (this.#asked === asked) {
@@ -154,7 +154,7 @@ type State = Turn['state'] | undefined
 function stateAfter(told: State, said: State, waitedMs: number): State {
   if (said === 'go' || said === 'free') return said
   if (told === 'stopped') return told
-  // Without the cluster nobody could roll back, so a unit that has its place in a queue stays there.
+  // Without the cluster nobody could roll back, so a replica that has its place in a queue stays there.
   if (said !== undefined || told === 'wait') return said ?? told
   return waitedMs >= turnUnansweredMsMax ? 'unknown' : undefined
 }

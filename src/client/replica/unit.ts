@@ -1,9 +1,9 @@
-/** The loop of a unit: whenever something has changed, it asks for a decision, carries that out, and stores its record. */
+/** The loop of a replica: whenever something has changed, it asks for a decision, carries that out, and stores its record. */
 import { epochStartIndex } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { minOf } from '../../base/lists.js'
-import type { Range } from '../../base/prefixes.js'
-import { Attempts } from './comparison/attempts.js'
+import type { PathRange } from '../../base/prefixes.js'
+import { ComparisonAttempts } from './comparison/attempts.js'
 import { findEarlierValues } from './comparison/earlier-values.js'
 import { isAway } from './comparison/states.js'
 import type { Contact } from './contact.js'
@@ -18,13 +18,20 @@ import {
   recordRejection,
   recordRejectionElsewhere,
 } from './decision/refusals.js'
-import type { Apply, Choice, Decision, Health, Situation, UnitRecord } from './decision/types.js'
+import type {
+  Apply,
+  ValuesChoice,
+  ReplicaDecision,
+  ProgramHealth,
+  Situation,
+  ReplicaRecord,
+} from './decision/types.js'
 import { isReadBy, isUnset } from './decision/values.js'
 import { deliveredIn, earlyIn, type FirstValues } from './first-values.js'
 import { Inquiry } from './inquiry.js'
 import type { Ledger } from './ledger.js'
 import { retryMs, timerMsMax } from './limits.js'
-import type { Snapshot } from './mirror.js'
+import type { MirrorSnapshot } from './mirror.js'
 import {
   harmIn,
   isWaiting,
@@ -34,29 +41,29 @@ import {
   revertedError,
   stateOf,
   whyOf,
-  type Position,
-  type Problem,
+  type ProblemPosition,
+  type ReportedProblem,
 } from './problems.js'
 import type { Program } from './program.js'
 import type { AskReplicas } from './replicas.js'
 import type { AskForOrder, DatedProblem, Reporter } from './reporter.js'
 import { Retries } from './retries.js'
-import { realClock, type Clock } from './time.js'
-import { Turns, type AskNode } from './turns.js'
+import { realClock, type ReplicaClock } from './time.js'
+import { Turns, type AskNodeForTurn } from './turns.js'
 
-export interface UnitOptions extends Range {
-  readonly record: UnitRecord
+export interface ReplicaLoopOptions extends PathRange {
+  readonly record: ReplicaRecord
   /** Stores the record. It does not reject. */
-  readonly keep: (record: UnitRecord) => Promise<void> | undefined
+  readonly keep: (record: ReplicaRecord) => Promise<void> | undefined
   readonly reporter: Pick<Reporter, 'set' | 'announce' | 'clusterMs'> | undefined
-  /** Without it, the unit knows no earlier values but its own. */
+  /** Without it, the replica knows no earlier values but its own. */
   readonly ledger: Ledger | undefined
-  readonly askTurn: AskNode | undefined
-  /** Set if the unit can make its program use other values, as a comparison needs. */
+  readonly askTurn: AskNodeForTurn | undefined
+  /** Set if the replica can make its program use other values, as a comparison needs. */
   readonly askOrder?: AskForOrder | undefined
   /** Set if the program can reject values that have passed its check. */
   readonly askReplicas?: AskReplicas | undefined
-  /** Without it, a new unit waits for its stage like any other. */
+  /** Without it, a new replica waits for its stage like any other. */
   readonly firstValues?: FirstValues
   readonly contact: Contact | undefined
   /** True if new values take a restart or a reload of another process. */
@@ -64,45 +71,45 @@ export interface UnitOptions extends Range {
   readonly mayStop?: boolean
   /** True if nothing would show a rejection, as without a reload. Earlier ones then stay in force. */
   readonly isBlind?: boolean
-  readonly clock?: Clock
+  readonly clock?: ReplicaClock
   readonly random?: () => number
 }
 
-export class Unit {
-  readonly #options: UnitOptions
-  readonly #clock: Clock
+export class Replica {
+  readonly #options: ReplicaLoopOptions
+  readonly #clock: ReplicaClock
   readonly #turns: Turns
   readonly #stop = new AbortController()
   #program: Program | undefined
-  #attempts: Attempts | undefined
+  #attempts: ComparisonAttempts | undefined
   #isSuspended = false
 
   // What the decision looks at.
-  #snapshot: Snapshot | undefined
-  #record: UnitRecord
+  #snapshot: MirrorSnapshot | undefined
+  #record: ReplicaRecord
   #isCutOff = false
-  /** True from a rejection, a retry or a cut-off until the unit has found other values. */
+  /** True from a rejection, a retry or a cut-off until the replica has found other values. */
   #isSearching = false
-  /** This unit's share of a random delay. */
+  /** This replica's share of a random delay. */
   #share: number
 
-  // What the unit has said.
-  #choice: Choice = { target: undefined }
-  #used: Position['used']
+  // What the replica has said.
+  #choice: ValuesChoice = { target: undefined }
+  #used: ProblemPosition['used']
   #failure: DatedProblem | undefined
   #told: ReadonlySet<string> = new Set()
 
   #inquiry: Inquiry | undefined
   readonly #retries = new Retries()
-  /** The snapshot of which the unit has taken all that it can. */
-  #finished: Snapshot | undefined
+  /** The snapshot of which the replica has taken all that it can. */
+  #finished: MirrorSnapshot | undefined
   #timer = new AbortController()
   #next: Promise<void> | undefined
   #work: Promise<void> = Promise.resolve()
   #kept: Promise<void> | undefined
   #isWatchingContact = false
 
-  constructor(options: UnitOptions) {
+  constructor(options: ReplicaLoopOptions) {
     const { clock = realClock, random = Math.random } = options
     this.#options = options
     this.#clock = clock
@@ -118,12 +125,12 @@ export class Unit {
     this.#report()
   }
 
-  get record(): UnitRecord {
+  get record(): ReplicaRecord {
     return this.#record
   }
 
-  /** Why the unit does not run with the cluster's values. */
-  get problem(): Problem | undefined {
+  /** Why the replica does not run with the cluster's values. */
+  get problem(): ReportedProblem | undefined {
     return problemOf(this.#position())
   }
 
@@ -143,7 +150,7 @@ export class Unit {
   }
 
   /** Gives the program its first values, and resolves with what was chosen. */
-  async start(program: Program, { isCutOff = false } = {}): Promise<Choice> {
+  async start(program: Program, { isCutOff = false } = {}): Promise<ValuesChoice> {
     this.#program = program
     this.#attempts = this.#newAttempts(program)
     this.#isCutOff = isCutOff
@@ -153,8 +160,8 @@ export class Unit {
     return this.#choice
   }
 
-  /** Call it each time a node confirms the snapshot. It resolves when the unit has done what it can. */
-  async update(snapshot: Snapshot): Promise<void> {
+  /** Call it each time a node confirms the snapshot. It resolves when the replica has done what it can. */
+  async update(snapshot: MirrorSnapshot): Promise<void> {
     this.#keep(advanceProbation(this.#record, this.#clock.now()))
     const isPending =
       this.#inquiry?.isIncomplete === true || this.#options.firstValues?.isPending === true
@@ -183,7 +190,7 @@ export class Unit {
       this.#keep(recordVerdict(this.#record, isHealthy ? 'healthy' : 'failed', this.#clock.now()))
   }
 
-  /** Makes the unit decide again. It does not reject: a unit that fails to decide leaves its program as it is. */
+  /** Makes the replica decide again. It does not reject: a replica that fails to decide leaves its program as it is. */
   wake(): Promise<void> {
     const program = this.#program
     if (program === undefined) return Promise.resolve()
@@ -197,7 +204,7 @@ export class Unit {
     return this.#next
   }
 
-  /** Call it as soon as the program has ended by itself. The unit then decides nothing until {@link resume}. */
+  /** Call it as soon as the program has ended by itself. The replica then decides nothing until {@link resume}. */
   suspend(): void {
     this.#isSuspended = true
     this.#turns.leave()
@@ -224,11 +231,11 @@ export class Unit {
     return this.#stop.signal.aborted || this.#isSuspended
   }
 
-  #newAttempts(program: Program): Attempts | undefined {
+  #newAttempts(program: Program): ComparisonAttempts | undefined {
     const { askOrder: ask, ledger } = this.#options
     if (ask === undefined || ledger === undefined) return undefined
     const [clock, range] = [this.#clock, this.#options]
-    return new Attempts({
+    return new ComparisonAttempts({
       program,
       ask,
       clock,
@@ -288,11 +295,11 @@ export class Unit {
   async #unblockStart(
     firstValues: FirstValues,
     inquiry: Inquiry,
-    { target, obstacle }: Choice,
+    { target, obstacle }: ValuesChoice,
   ): Promise<void> {
     const { snapshot, isIncomplete } = inquiry
     if (target !== undefined || obstacle === undefined || snapshot === undefined) return
-    // A node's silence does not show that the unit needs a staged change.
+    // A node's silence does not show that the replica needs a staged change.
     if (isIncomplete || !isUnset(this.#record.running?.values ?? [])) return
     const unblocked = await firstValues.unblock(snapshot, obstacle.fault, inquiry.staged)
     if (snapshot === this.#snapshot) this.#snapshot = unblocked
@@ -340,7 +347,7 @@ export class Unit {
    * While a comparison switches the values, the health from before it counts. Otherwise a program that it has stopped would
    * be started with the approved values. A replica that only compares its requests still waits for its turn.
    */
-  #healthOf(program: Program): Health {
+  #healthOf(program: Program): ProgramHealth {
     if (!this.isComparing) return program.health()
     return this.#attempts?.state.standIn?.symptom === 'requests' ? 'healthy' : 'failing'
   }
@@ -378,7 +385,7 @@ export class Unit {
     program: Program,
     inquiry: Inquiry,
     situation: Situation,
-    decision: Decision,
+    decision: ReplicaDecision,
     action: Apply,
   ): Promise<'done' | 'later'> {
     const { random = Math.random } = this.#options
@@ -421,7 +428,7 @@ export class Unit {
     return 'done'
   }
 
-  #rest(program: Program, { health, nowMs, dateMs }: Situation, decision: Decision): void {
+  #rest(program: Program, { health, nowMs, dateMs }: Situation, decision: ReplicaDecision): void {
     const { action, target, obstacle, standInEndsAt } = decision
     this.#tell(program, decision)
     if (health !== 'starting' && health !== 'unready') this.#turns.end()
@@ -432,7 +439,7 @@ export class Unit {
     if (action.kind !== 'ask for turn') this.#turns.stopAsking()
     else this.#turns.ask({ ...action, running: this.#used?.upTo ?? 0 })
 
-    // No watch tells of the early end of a stand-in, so the unit keeps asking.
+    // No watch tells of the early end of a stand-in, so the replica keeps asking.
     const pauseMsMax = standInEndsAt === undefined ? retryMs.max : retryMs.standIn
     if ((obstacle ?? target?.held[0] ?? standInEndsAt) !== undefined)
       this.#retries.plan(this.#clock.now(), pauseMsMax)
@@ -452,7 +459,7 @@ export class Unit {
     void this.#clock.pause(ms, signal).then(() => (signal.aborted ? undefined : this.wake()))
   }
 
-  #tell(program: Program, choice: Choice): void {
+  #tell(program: Program, choice: ValuesChoice): void {
     const isLogged = this.#isSearching || wasTried(harmIn(this.#choice)?.fault)
     this.#choice = choice
     const notices = noticesOf(choice, this.isWaiting)
@@ -485,7 +492,7 @@ export class Unit {
 
   async #wentBack(program: Program, revision: number): Promise<void> {
     const refusal = this.#record.refused.at(-1)
-    // Until a node answers, the unit cannot know whether the change has been rolled back.
+    // Until a node answers, the replica cannot know whether the change has been rolled back.
     this.#snapshot = undefined
     this.#isCutOff = false
     this.#isSearching = true
@@ -498,13 +505,13 @@ export class Unit {
     await this.wake()
   }
 
-  #keep(record: UnitRecord): void {
+  #keep(record: ReplicaRecord): void {
     if (record === this.#record) return
     this.#record = record
     this.#kept = this.#options.keep(record)
   }
 
-  #position(): Position {
+  #position(): ProblemPosition {
     const { standIn } = this.#attempts?.state ?? {}
     return {
       choice: this.#choice,

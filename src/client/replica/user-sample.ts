@@ -6,7 +6,7 @@ import {
   sampledUsersMax,
   sampledUsersMin,
   User,
-  type Context,
+  type UserContext,
   type Sampled,
 } from '../../domain/flags/index.js'
 
@@ -25,7 +25,7 @@ class Recent<Value> {
   }
 
   /** Returns undefined for a context that is too large or cannot be copied. */
-  copy(context: Context): Buffer | undefined {
+  copy(context: UserContext): Buffer | undefined {
     this.#left.copies -= 1
     try {
       const bytes = serialize(context)
@@ -66,7 +66,7 @@ export class UserSample {
   }
 
   /** Call it for each evaluation. It never throws, and keeps a copy, because the program may change the context. */
-  readonly note = (context: Context): void => {
+  readonly note = (context: UserContext): void => {
     const { targetingKey: key } = new User(context)
     const recent = key === undefined ? this.#keyless : this.#users
     if (this.#isClosed || !recent.mayCopy) return
@@ -81,8 +81,8 @@ export class UserSample {
   /** Later evaluations do not change what this returns. */
   take(): Sampled {
     const copies = Array.from(this.#users.byKey.values(), ({ value }) => value)
-    function* contexts(): Generator<Context> {
-      for (const bytes of copies) yield deserialize(bytes) as Context
+    function* contexts(): Generator<UserContext> {
+      for (const bytes of copies) yield deserialize(bytes) as UserContext
     }
     return { contexts: contexts(), users: copies.length, keyless: this.#keyless.byKey.size }
   }

@@ -13,7 +13,7 @@ import { isWithin, serviceScopeOf } from './service-scope.js'
 import type { Glob, Id, Path } from './types.js'
 
 /** The documents that decide access. */
-export interface Register extends Pick<Governed, 'person' | 'key' | 'group'> {
+export interface AccessRegister extends Pick<Governed, 'person' | 'key' | 'group'> {
   readonly readers: ReadonlyMap<Id, Readers>
   readonly services: Pick<ReadonlyMap<Id, Service>, 'get'>
 }
@@ -47,7 +47,10 @@ type Place = Pick<GovernedDocument, 'kind' | 'name'>
 export const decidesAccess = (path: Path): boolean =>
   /^\/sys\/(people|keys|groups|readers|services)\//.test(path)
 
-export function registerAfter(before: Register, documents: readonly GovernedDocument[]): Register {
+export function registerAfter(
+  before: AccessRegister,
+  documents: readonly GovernedDocument[],
+): AccessRegister {
   const written = new Map(documents.map((one) => [pathOf(one), one.value as unknown]))
   const lookUp =
     <Document>(kind: Place['kind'], old: (name: string) => Document | undefined) =>
@@ -75,8 +78,8 @@ export function registerAfter(before: Register, documents: readonly GovernedDocu
  * keeps the reader out: otherwise the last of several changes would be the only one to need consent.
  */
 export function findWidenings(
-  before: Register,
-  after: Register,
+  before: AccessRegister,
+  after: AccessRegister,
   places: readonly Place[],
 ): readonly Widening[] {
   return [
@@ -103,8 +106,8 @@ export function passedRestrictionsOf(widenings: readonly Widening[]): PassedRest
 
 /** One restriction that existed before. */
 interface Comparison {
-  readonly before: Register
-  readonly after: Register
+  readonly before: AccessRegister
+  readonly after: AccessRegister
   readonly name: Id
   readonly old: Readers
 }
@@ -157,7 +160,7 @@ function whoMayGain(
 }
 
 /** Returns the restriction's own globs for a named reader, and for a service the folders of its scope that they meet. */
-function readableBy(register: Register, readers: Readers, id: Id): readonly Glob[] {
+function readableBy(register: AccessRegister, readers: Readers, id: Id): readonly Glob[] {
   const person = register.person(id)
   if (person?.status !== 'active') return []
   const group = (name: Id): Group | undefined => register.group(name)
@@ -176,14 +179,18 @@ function notCoveredBy(outer: readonly Glob[], globs: readonly Glob[]): readonly 
   return globs.filter((_, at) => !covering.some((one) => globCovers(one, parsed[at] ?? [])))
 }
 
-function findNewOpener(before: Register, after: Register, place: Place): readonly OpenWidening[] {
+function findNewOpener(
+  before: AccessRegister,
+  after: AccessRegister,
+  place: Place,
+): readonly OpenWidening[] {
   const { kind, name: who } = place
   const recipient = after.services.get(who)?.recipient
   if (recipient === undefined) return []
   const common = { kind: 'open', who, by: [pathOf(place)] } as const
   if (kind === 'service')
     return recipient === before.services.get(who)?.recipient ? [] : [{ ...common, globs: [] }]
-  const scopeIn = (register: Register): readonly Glob[] => {
+  const scopeIn = (register: AccessRegister): readonly Glob[] => {
     const person = register.person(who)
     const prefixes = person?.status === 'active' ? serviceScopeOf(person) : undefined
     return prefixes?.map((prefix) => `${prefix}**`) ?? []

@@ -5,13 +5,13 @@ import type { Hex16, Hex32, Label, Ms, Reader, Revision, Selection, Stage } from
 /** How far a change has been delivered. */
 export interface Delivery {
   readonly changeId: Hex16
-  /** Decides the positions of the units. A rollout that began below feature level 16 has none, and uses its id. */
+  /** Decides the positions of the replicas. A rollout that began below feature level 16 has none, and uses its id. */
   readonly seed?: Hex32 | undefined
   /** Absent for a change that reaches everybody at once. */
   readonly stages?: readonly Stage[]
   /** The log index at which each stage so far began. The first is that of the activation. */
   readonly moves: readonly Step[]
-  /** Set if the rules wait for reports. A share below 100 then reaches only the units that are selected here. */
+  /** Set if the rules wait for reports. A share below 100 then reaches only the replicas that are selected here. */
   readonly selections?: readonly (Selection & Step)[]
 }
 
@@ -63,11 +63,11 @@ export function seedOf({ seed, changeId }: Pick<Delivery, 'seed' | 'changeId'>):
 const ppmPerPercent = 10_000
 
 /**
- * Returns the unit's position in a rollout, 0 to 999,999. A share of s percent has the positions below s × 10,000. It
- * depends on the rollout's seed, so that no unit is always first.
+ * Returns the replica's position in a rollout, 0 to 999,999. A share of s percent has the positions below s × 10,000. It
+ * depends on the rollout's seed, so that no replica is always first.
  */
-export function rolloutPosition(seed: string, unit: string): number {
-  const digest = sha256(new TextEncoder().encode(`${seed}${unit}`))
+export function rolloutPosition(seed: string, replica: string): number {
+  const digest = sha256(new TextEncoder().encode(`${seed}${replica}`))
   const hash = new DataView(digest.buffer, digest.byteOffset).getUint32(0)
   return (hash % 100) * ppmPerPercent + (Math.floor(hash / 100) % ppmPerPercent)
 }
@@ -79,13 +79,13 @@ function hasAll({ labels = [] }: Reader, required: readonly Label[]): boolean {
 }
 
 /**
- * Returns a function that says whether a unit (a process or host) has the change. The answer is undefined if a stage
- * selects by a label that the metrics lack, unless another stage has reached the unit.
+ * Returns a function that says whether a replica (a process or host) has the change. The answer is undefined if a stage
+ * selects by a label that the metrics lack, unless another stage has reached the replica.
  */
 export function makeDeliveryCheck(
   delivery: Delivery,
-  readerOf: (unit: string) => Reader | undefined,
-): (unit: string) => boolean | undefined {
+  readerOf: (replica: string) => Reader | undefined,
+): (replica: string) => boolean | undefined {
   const known = new Map<string, boolean | undefined>()
   const names = (delivery.stages ?? [])
     .slice(0, delivery.moves.length)
@@ -96,8 +96,8 @@ export function makeDeliveryCheck(
     const says = (name: string): boolean => reader.labels?.some((one) => one.name === name) === true
     return names.every(says) ? false : undefined
   }
-  return (unit) => {
-    if (!known.has(unit)) known.set(unit, evaluate(unit))
-    return known.get(unit)
+  return (replica) => {
+    if (!known.has(replica)) known.set(replica, evaluate(replica))
+    return known.get(replica)
   }
 }

@@ -127,7 +127,7 @@ export {
   requiredPlan,
   stagingRules,
 } from './rules/required-plan.js'
-export type { UnitRecord } from './unit-record.js'
+export type { HealthRecord } from './unit-record.js'
 export { isExcepted } from './documents/promote.js'
 export {
   promotionsFrom,
@@ -164,7 +164,7 @@ export {
   seedOf,
   type Delivery,
 } from './delivery.js'
-export { unitReportsTrigger } from './stages.js'
+export { replicaReportsTrigger } from './stages.js'
 
 // Paths, globs, ids and durations.
 export {

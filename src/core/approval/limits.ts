@@ -61,7 +61,7 @@ export const limits = {
   stageLabelBytesMax: 64,
   /** Replicas that a rollout selects by name, beyond its share. Exceeded: no more are selected by name. */
   selectedUnitsMax: 64,
-  /** The unit names that one selection adds to a rollout. Exceeded: the next selection adds the others. Unlisted. */
+  /** The replica names that one selection adds to a rollout. Exceeded: the next selection adds the others. Unlisted. */
   unitsAddedMax: 16,
   /** Selections in one stage that the tallies of one node complete. Exceeded: `QUOTA_EXCEEDED`. Unlisted. */
   selectionsPerStageMax: 4,

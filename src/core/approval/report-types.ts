@@ -1,22 +1,22 @@
 /** What replicas say of themselves (docs/reference/unit-reports.md). */
-import type { Hex16, Hex32, Id, Ms, Reader, Revision, UnitProblem } from './types.js'
+import type { Hex16, Hex32, Id, Ms, Reader, Revision, ReplicaProblem } from './types.js'
 
-/** What one unit says of itself. */
-export interface UnitReport extends Reader, ReportDetails {
+/** What one replica says of itself. */
+export interface ReplicaReport extends Reader, ReportDetails {
   /** The prefixes and paths that it reads, as a watch names them. */
   readonly reads: readonly string[]
   /** It runs with everything that was delivered to it up to this revision. */
   readonly revision: Revision
-  /** Random, and new at each start of the unit, so that a crash between two reports shows. */
+  /** Random, and new at each start of the replica, so that a crash between two reports shows. */
   readonly run?: string
-  readonly problem?: UnitProblem
+  readonly problem?: ReplicaProblem
   /** `left`: it has shut down in good order. `unreporting`: it only reads, and its node or edge speaks for it. */
   readonly presence?: 'left' | 'unreporting'
   /** The person whom a node or an edge has authenticated as the sender. Absent if that is the signer. */
   readonly person?: Id
 }
 
-/** Type `report`: what units have applied. It never goes into the log. */
+/** Type `report`: what replicas have applied. It never goes into the log. */
 export interface ReportBody {
   readonly v: 1
   readonly clusterId: Hex32
@@ -29,14 +29,14 @@ export interface ReportBody {
   /** The source reports at least this often. */
   readonly everyMs: number
   /**
-   * Set by a node or an edge that reports for others: how many units it has in all. It sends only some each time, and
+   * Set by a node or an edge that reports for others: how many replicas it has in all. It sends only some each time, and
    * its own silence says nothing about them.
    */
   readonly relays?: number
-  readonly units: readonly UnitReport[]
+  readonly units: readonly ReplicaReport[]
 }
 
-/** A report without a signature. The node or edge that receives it signs for its units. */
+/** A report without a signature. The node or edge that receives it signs for its replicas. */
 export type PlainReport = Pick<ReportBody, 'everyMs' | 'units'>
 
 /** What a replica can say besides its revision and its problem. */

@@ -9,7 +9,7 @@ import { fromBase64 } from '../signing/base64.js'
 import { sha256 } from '../signing/hash.js'
 import { compareCodeUnits } from '../signing/json.js'
 import { featureLevelMax, features, predates } from './bodies/features.js'
-import { invalid, isId, type Check } from './forms/shape.js'
+import { invalid, isId, type FormCheck } from './forms/shape.js'
 import type { Service } from './documents/types.js'
 import { limits } from './limits.js'
 import type { Id, Op, Path } from './types.js'
@@ -149,7 +149,7 @@ export function listServices(services: Targets): string {
 }
 
 /** A service's age public key: `age1...`, the bech32 encoding of 32 bytes. */
-export const recipient: Check = (value, at) =>
+export const recipient: FormCheck = (value, at) =>
   typeof value === 'string' && isRecipient(value)
     ? null
     : invalid(at, 'must be a recipient of age, such as age1... (X25519, 62 characters)')

@@ -5,8 +5,8 @@ import { invalid } from './forms/shape.js'
 import { limits } from './limits.js'
 import type { ProposeBody, Stage } from './types.js'
 
-/** The trigger of a detector's report that units have failed. It takes the place of a signal's name. */
-export const unitReportsTrigger = 'unit-reports'
+/** The trigger of a detector's report that replicas have failed. It takes the place of a signal's name. */
+export const replicaReportsTrigger = 'unit-reports'
 
 export function checkStages({
   kind,

@@ -4,7 +4,7 @@
  *
  * `Ms` is log time (the cluster's agreed clock) in milliseconds since the Unix epoch. `Revision` is a log index.
  */
-import type { UnitRecord } from './unit-record.js'
+import type { HealthRecord } from './unit-record.js'
 import type { Json } from '../signing/json.js'
 
 export type Ms = number
@@ -70,13 +70,13 @@ export interface Reader {
 }
 
 /**
- * The units that a share stage has selected, if its rules wait for reports. A share alone would select none of a few
- * units, or too many. Each selection includes the earlier ones.
+ * The replicas that a share stage has selected, if its rules wait for reports. A share alone would select none of a few
+ * replicas, or too many. Each selection includes the earlier ones.
  */
 export interface Selection {
-  /** Units whose position in this rollout is below this. It never exceeds the signed share. */
+  /** Replicas whose position in this rollout is below this. It never exceeds the signed share. */
   readonly cutPpm: number
-  /** Further units, sorted. They stand in for a reporter that has none below the cut. */
+  /** Further replicas, sorted. They stand in for a reporter that has none below the cut. */
   readonly units: readonly string[]
 }
 
@@ -146,7 +146,7 @@ export interface Origin {
 
 /** What the courier has seen in the other cluster. It is shown to approvers, and nothing proves it (feature level 19). */
 export interface OriginReport {
-  readonly replicas?: UnitCounts
+  readonly replicas?: ReplicaCounts
   /** The requests of the replicas with the change, and of the same replicas before they took it. */
   readonly requests?: RequestSummary
   readonly requestsBefore?: RequestSummary
@@ -206,7 +206,7 @@ export interface StageBody extends Head {
   readonly changeId: Hex16
   readonly contentDigest: Hex32
   readonly action: 'pause' | 'resume'
-  /** With `resume`: the stage, counted from 0, that may pass without reports of units (feature level 15). */
+  /** With `resume`: the stage, counted from 0, that may pass without reports of replicas (feature level 15). */
   readonly withoutReports?: number
   readonly seq: number
   readonly commentDigest?: Hex32
@@ -323,7 +323,7 @@ export interface SamplesBody {
   readonly samples: readonly {
     readonly signal: Id
     readonly source: Id
-    /** The unit that measured the value, if the source has units. */
+    /** The replica that measured the value, if the source has replicas. */
     readonly unit?: string
     readonly at: Ms
     readonly value: number
@@ -331,14 +331,14 @@ export interface SamplesBody {
 }
 
 /**
- * `refused`: the unit keeps its last good values. `failing`: it has applied the values and is unhealthy. `reverted`: it
- * lost the cluster after applying them, and went back by itself. An edge that watches the unit adds `silent`, and `died`
- * for a unit that started again without having left.
+ * `refused`: the replica keeps its last good values. `failing`: it has applied the values and is unhealthy. `reverted`: it
+ * lost the cluster after applying them, and went back by itself. An edge that watches the replica adds `silent`, and `died`
+ * for a replica that started again without having left.
  */
-export type UnitProblemKind = 'refused' | 'failing' | 'reverted' | 'silent' | 'died'
+export type ReplicaProblemKind = 'refused' | 'failing' | 'reverted' | 'silent' | 'died'
 
-export interface UnitProblem {
-  readonly kind: UnitProblemKind
+export interface ReplicaProblem {
+  readonly kind: ReplicaProblemKind
   /** For `refused` and `reverted`, the first revision that it does not have. Otherwise its revision when this began. */
   readonly revision: Revision
   readonly why?: string
@@ -346,14 +346,14 @@ export interface UnitProblem {
   readonly forMs?: number
 }
 
-export interface UnitCounts {
-  /** The reporting units that the change has reached. */
+export interface ReplicaCounts {
+  /** The reporting replicas that the change has reached. */
   readonly reached: number
   readonly applied: number
   readonly failed: number
 }
 
-/** Type `tally`: one node's summary of the units' reports about a change, signed by its detector. */
+/** Type `tally`: one node's summary of the replicas' reports about a change, signed by its detector. */
 export interface TallyBody extends Head {
   readonly changeId: Hex16
   readonly contentDigest: Hex32
@@ -361,31 +361,31 @@ export interface TallyBody extends Head {
   readonly stage: number
   /**
    * `select`: this stage should reach `selection`. `pass`: this stage has its evidence, and `selection` is for the next.
-   * `recovered`: after the rollback, the units have the old values again. `stood`: see `record`.
+   * `recovered`: after the rollback, the replicas have the old values again. `stood`: see `record`.
    */
   readonly verdict: 'select' | 'pass' | 'recovered' | 'stood'
-  readonly record?: UnitRecord
-  /** For `pass`: units that failed without the change are healthy with it, so the stage need not last its time. */
+  readonly record?: HealthRecord
+  /** For `pass`: replicas that failed without the change are healthy with it, so the stage need not last its time. */
   readonly cured?: true
   readonly selection?: Selection
-  readonly counts: UnitCounts
+  readonly counts: ReplicaCounts
   /** Since when the verdict holds, on the detector's clock. */
   readonly since: Ms
-  /** For `recovered`: when the first unit failed with the change, on the same clock. Absent if none did. */
+  /** For `recovered`: when the first replica failed with the change, on the same clock. Absent if none did. */
   readonly harmedAt?: Ms
-  /** For `recovered`, if a unit had failed (feature level 16). */
+  /** For `recovered`, if a replica had failed (feature level 16). */
   readonly ending?: Ending
 }
 
 /** What ended an incident, as one node saw it. */
 export interface Ending {
   /**
-   * `change`, `rollback`: the units recovered when `changeId`, or its rollback, reached them. `units`: they recovered
+   * `change`, `rollback`: the replicas recovered when `changeId`, or its rollback, reached them. `units`: they recovered
    * at another time. `loss`: those that failed never came back.
    */
   readonly by: 'change' | 'rollback' | 'units' | 'loss'
   readonly changeId?: Hex16
-  /** Whether units began to fail before they had the rollback, or afterwards. */
+  /** Whether replicas began to fail before they had the rollback, or afterwards. */
   readonly failedWith: 'change' | 'rollback' | 'both'
 }
 

@@ -7,11 +7,11 @@ export {
   renderProofFile,
   worstVerdict,
   type CheckpointReport,
-  type Finding,
+  type ProofFinding,
   type ProofFile,
   type ProofReport,
   type SeenCosignature,
-  type Verdict,
+  type ProofVerdict,
 } from './checkpoint/check-proof.js'
 export { parseTrustPolicy } from './checkpoint/policy-file.js'
 export { displayName, type TrustPolicy } from './checkpoint/trust-policy.js'

@@ -35,14 +35,14 @@ export interface TreeLimits {
 }
 
 /** An inner node on the path to a key. */
-export interface Step {
+export interface TrieStep {
   /** Bit i is set if child i exists. */
   readonly bitmap: number
   /** The hashes of the existing children, in nibble order. */
   readonly hashes: Bytes
 }
 
-class Inner implements Step {
+class Inner implements TrieStep {
   bitmap = 0
   hashes: Bytes = ''
   /** Null means that the child is absent, or is an inner node that is not in memory. */
@@ -85,7 +85,7 @@ class Inner implements Step {
 }
 
 /** Returns the hashes of a slot's siblings. The slot itself may be empty. */
-export function hashesWithout({ bitmap, hashes }: Step, slot: number): Bytes {
+export function hashesWithout({ bitmap, hashes }: TrieStep, slot: number): Bytes {
   return hashes.slice(0, hashOffset(bitmap, slot)) + hashes.slice(hashOffset(bitmap, slot + 1))
 }
 
@@ -175,10 +175,10 @@ export class MapTree {
   }
 
   /** Returns the nodes from the root down, and the leaf at the end. The steps are valid until the next change. */
-  pathTo(keyHash: Bytes): { readonly steps: readonly Step[]; readonly end: MapLeaf | null } {
+  pathTo(keyHash: Bytes): { readonly steps: readonly TrieStep[]; readonly end: MapLeaf | null } {
     this.#trimIfFull()
     this.#refresh(this.#top)
-    const steps: Step[] = []
+    const steps: TrieStep[] = []
     let at = this.#child(this.#top, 0, keyHash, 0)
     for (let depth = 0; at instanceof Inner; depth += 1) {
       steps.push(at)

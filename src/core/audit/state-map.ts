@@ -28,7 +28,7 @@ import {
   type Bytes,
   type MapWrite,
   type ReadPage,
-  type Step,
+  type TrieStep,
   type TreeLimits,
 } from './state-map-tree.js'
 
@@ -141,7 +141,7 @@ export class StateMap {
 
   /** Returns the distinct inner nodes on the paths to these keys, for a `MapExtract`. */
   extract(keys: Iterable<string>): readonly Uint8Array[] {
-    const steps = new Set<Step>()
+    const steps = new Set<TrieStep>()
     for (const key of keys) {
       for (const step of this.#tree.pathTo(sha256Latin1(key)).steps) steps.add(step)
     }

@@ -28,7 +28,7 @@ export type {
   MembershipOutcome,
   Message,
   NodeId,
-  Output,
+  RaftOutput,
   PeerStatus,
   PersistEffect,
   ProposalOutcome,
@@ -38,7 +38,7 @@ export type {
   RaftTiming,
   ReadOutcome,
   ReplyMessage,
-  Role,
+  RaftRole,
   SnapshotMeta,
   Term,
 } from './types.js'

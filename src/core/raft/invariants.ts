@@ -12,7 +12,7 @@ import {
   type LogIndex,
   type NodeId,
   type PeerStatus,
-  type Role,
+  type RaftRole,
   type Term,
 } from './types.js'
 
@@ -23,7 +23,7 @@ export interface RaftFacts {
   readonly configurationIndex: LogIndex
   readonly committedConfiguration: Configuration
   readonly committedConfigurationIndex: LogIndex
-  readonly role: Role
+  readonly role: RaftRole
   readonly term: Term
   readonly votedFor: NodeId | null
   readonly leader: NodeId | null

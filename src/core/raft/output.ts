@@ -13,7 +13,7 @@ import type {
   Leadership,
   LogIndex,
   MembershipOutcome,
-  Output,
+  RaftOutput,
   PersistEffect,
   ProposalOutcome,
   ReadOutcome,
@@ -31,7 +31,7 @@ export class OutputBuffer {
   memberships: MembershipOutcome[] = []
   trace: TraceEvent[] = []
   /** Only the latest request is kept, since a newer offer supersedes an older one. */
-  fetchSnapshot: Output['fetchSnapshot'] = null
+  fetchSnapshot: RaftOutput['fetchSnapshot'] = null
   /** The snapshot that the next write installs. */
   install: SnapshotMeta | null = null
   /** The index up to which the next write compacts the log. */
@@ -134,7 +134,7 @@ export class OutputBuffer {
     readonly proposals: readonly ProposalOutcome[]
     readonly reads: readonly ReadOutcome[]
     readonly memberships: readonly MembershipOutcome[]
-    readonly fetchSnapshot: Output['fetchSnapshot']
+    readonly fetchSnapshot: RaftOutput['fetchSnapshot']
     readonly trace: readonly TraceEvent[]
   } {
     const taken = {

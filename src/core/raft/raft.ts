@@ -45,7 +45,7 @@ import {
   type Event,
   type LogIndex,
   type Message,
-  type Output,
+  type RaftOutput,
   type RaftOptions,
   type RaftStatus,
   type ReplyMessage,
@@ -133,7 +133,7 @@ export class Raft {
   }
 
   /** Returns all effects since the last call, or null if there are none. */
-  takeOutput(): Output | null {
+  takeOutput(): RaftOutput | null {
     const { core } = this
     if (core.role.kind === 'leader') finishBatch(core, core.role)
     compact(core)

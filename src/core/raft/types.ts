@@ -26,7 +26,7 @@ export interface HardState {
   readonly commit: LogIndex
 }
 
-export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader'
+export type RaftRole = 'follower' | 'preCandidate' | 'candidate' | 'leader'
 
 /**
  * The cluster's members. A node uses a configuration as soon as it is in its log, committed or not (4.1). Each list is
@@ -281,12 +281,12 @@ export interface ConfigurationInForce {
 }
 
 export interface Leadership {
-  readonly role: Role
+  readonly role: RaftRole
   readonly term: Term
   readonly leader: NodeId | null
 }
 
-export interface Output {
+export interface RaftOutput {
   /** Messages to send at once, in this order. */
   readonly send: readonly RequestMessage[]
   readonly persist: PersistEffect | null
@@ -319,7 +319,7 @@ export interface TraceEvent {
   readonly name: string
   readonly nid: NodeId
   readonly state: { readonly term: Term; readonly vote: NodeId | null; readonly commit: LogIndex }
-  readonly role: Role
+  readonly role: RaftRole
   readonly log: LogIndex
   readonly facts?: Readonly<Record<string, unknown>>
 }
@@ -429,7 +429,7 @@ export interface CatchUpStatus {
 
 export interface RaftStatus {
   readonly id: NodeId
-  readonly role: Role
+  readonly role: RaftRole
   readonly term: Term
   readonly votedFor: NodeId | null
   readonly leader: NodeId | null

@@ -25,7 +25,7 @@ import { limits } from '../approval/limits.js'
 
 /** A message whose encoding, cluster, key and signature are valid. */
 export interface Admitted {
-  readonly message: Message
+  readonly message: AdmittedMessage
   readonly messageDigest: Hex32
   readonly envelope: Envelope
   readonly detached: readonly Uint8Array[]
@@ -92,7 +92,7 @@ function noise(refused: Refusal): Admission {
 
 type Submit = Extract<Command, { kind: 'submit' }>
 
-export type Message = Exclude<SignedBody, { readonly word: 'stamp' }>
+export type AdmittedMessage = Exclude<SignedBody, { readonly word: 'stamp' }>
 
 type ParseResult = { readonly kind: 'ok'; readonly parsed: ParsedMessage } | Refused
 
@@ -104,7 +104,7 @@ type ParseResult = { readonly kind: 'ok'; readonly parsed: ParsedMessage } | Ref
  * idle cores. A follower verifies at apply, because doing so before it acknowledges an append would delay the commit.
  */
 class ParsedMessage {
-  readonly message: Message
+  readonly message: AdmittedMessage
   readonly messageDigest: Hex32
   readonly envelope: Envelope
   readonly detached: readonly Uint8Array[]
@@ -117,7 +117,7 @@ class ParsedMessage {
     readonly isSigned: boolean
   } | null = null
 
-  constructor(command: Submit, message: Message, parts: ReadonlyMap<Hex32, Json>) {
+  constructor(command: Submit, message: AdmittedMessage, parts: ReadonlyMap<Hex32, Json>) {
     const { envelope, detached } = command
     this.message = message
     this.envelope = envelope
@@ -175,7 +175,7 @@ function readMessage(command: Submit, level: number): ParseResult {
   return { kind: 'ok', parsed: new ParsedMessage(command, decoded.message, parts.values) }
 }
 
-type DecodedMessage = { readonly kind: 'ok'; readonly message: Message } | Refused
+type DecodedMessage = { readonly kind: 'ok'; readonly message: AdmittedMessage } | Refused
 
 /** Checks 1 to 3. A stamp (a node's signed clock reading) is refused, because people cannot submit one. */
 function decodeMessage(envelope: Envelope, level: number): DecodedMessage {
@@ -212,7 +212,7 @@ type DecodedParts = { readonly kind: 'ok'; readonly values: ReadonlyMap<Hex32, J
  * names by digest. A mismatch is noise, so that attaching other parts cannot use up a signed message.
  */
 function decodeParts(
-  message: Message,
+  message: AdmittedMessage,
   envelope: Envelope,
   detached: readonly Uint8Array[],
 ): DecodedParts {
@@ -245,7 +245,7 @@ function decodeParts(
 }
 
 /** Returns the size of each part that the body names, or undefined if it gives one part two sizes. */
-function namedParts(message: Message): ReadonlyMap<Hex32, number | 'any'> | undefined {
+function namedParts(message: AdmittedMessage): ReadonlyMap<Hex32, number | 'any'> | undefined {
   const named = new Map<Hex32, number | 'any'>()
   if (message.word === 'propose') {
     const { body } = message

@@ -100,7 +100,7 @@ export function write(
   }
 }
 
-/** Returns the values that the next stage, or a selection of more units, delivers. They are written already. */
+/** Returns the values that the next stage, or a selection of more replicas, delivers. They are written already. */
 export function deliverStage(context: ApplyContext, change: Staged): readonly WrittenPath[] {
   requireCovered(context, { kind: 'stage', change })
   return writtenByStage(

@@ -6,7 +6,7 @@
  * people are never deleted, and a higher feature level reads every message that a lower one reads.
  */
 import { kindOfPath, kindWritten } from '../approval/documents/registry.js'
-import type { Message } from './admit.js'
+import type { AdmittedMessage } from './admit.js'
 import type { Command } from './commands.js'
 import type { State } from './state/state.js'
 
@@ -28,7 +28,7 @@ export function isBasisOpen(
 }
 
 /** Reports whether this message can change the nodes or the cluster's settings while no such change is open. */
-export function mayChangeNodes(message: Message): boolean {
+export function mayChangeNodes(message: AdmittedMessage): boolean {
   if (message.word !== 'propose') return message.word === 'detect' || message.word === 'rollback'
   return message.body.ops.some(({ path }) => kindOfPath(path) === 'node')
 }

@@ -4,7 +4,7 @@ import { isOpen } from '../approval/change-state.js'
 import type { Hex16, Op } from '../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import type { ChangeReader } from './apply-context.js'
-import type { Message } from './admit.js'
+import type { AdmittedMessage } from './admit.js'
 import type { State } from './state/state.js'
 
 export interface MemberBuild {
@@ -30,7 +30,7 @@ interface LevelCheck {
  * before each message that could activate it, because members join, leave and restart while people approve. The
  * replicated state knows nothing of builds.
  */
-export function checkBuilds(message: Message | 'tick', check: LevelCheck): Refusal | null {
+export function checkBuilds(message: AdmittedMessage | 'tick', check: LevelCheck): Refusal | null {
   const level = levelAimedAt(message, check)
   const inForce = check.state.governance.featureLevel
   if (level <= inForce) return null
@@ -42,7 +42,7 @@ export function checkBuilds(message: Message | 'tick', check: LevelCheck): Refus
   })
 }
 
-function levelAimedAt(message: Message | 'tick', check: LevelCheck): number {
+function levelAimedAt(message: AdmittedMessage | 'tick', check: LevelCheck): number {
   if (message === 'tick') {
     const raising = check.state.changeIndex.openOn([featureLevelPath])
     return raising.size === 0 ? 0 : check.levelAfter()

@@ -20,7 +20,7 @@ import type {
   Stage,
   TallyBody,
   Tier,
-  UnitCounts,
+  ReplicaCounts,
 } from '../approval/types.js'
 import type { Json } from '../signing/json.js'
 
@@ -93,7 +93,7 @@ export interface Activation {
   readonly node?: Id
   /** The signed stages of the rollout. Absent if all readers get the change at once. */
   readonly stages?: readonly Stage[]
-  /** Decides the positions of the units in those stages (feature level 16). */
+  /** Decides the positions of the replicas in those stages (feature level 16). */
   readonly seed?: Hex32
   /** Whose reports count as evidence for this change. Absent if its rules ask for none. */
   readonly reports?: ReportTerms
@@ -166,12 +166,12 @@ export type MachineEvent =
       readonly delivery: Delivery
       readonly written: readonly WrittenPath[]
     }
-  /** A majority of the voters has seen the units run the old values again, and well. */
+  /** A majority of the voters has seen the replicas run the old values again, and well. */
   | {
       readonly kind: 'recovered'
       readonly changeId: Hex16
       readonly by: readonly Id[]
-      readonly counts: UnitCounts
+      readonly counts: ReplicaCounts
     }
   /** No further stage begins until people resume the rollout. */
   | {

@@ -22,7 +22,7 @@ import type { CommandResult, MachineEvent } from './events.js'
 import { refuse } from './refused.js'
 import { genesisState } from './state/genesis-state.js'
 import { advance, checkStamps } from './log-time.js'
-import { admit, ParseCache, type Message } from './admit.js'
+import { admit, ParseCache, type AdmittedMessage } from './admit.js'
 import { checkBuilds, type MemberBuild } from './check-builds.js'
 import { checkMessageLimits } from './message-limits.js'
 import { countNoise } from './noise-alarm.js'
@@ -45,7 +45,7 @@ export interface Applied {
   readonly leaves: readonly Leaf[]
 }
 
-export type Check =
+export type MachineCheck =
   /**
    * Refuse without appending: the message is not authenticated (checks 1 to 6), its key or person is inactive, it
    * exceeds a limit, or it is a tally that would not count.
@@ -114,7 +114,7 @@ export class StateMachine {
    * The leader's check before it appends a command. It has no effect. `builds` covers every member of the Raft
    * configuration, including the leader.
    */
-  check(command: Command, verify: Verify, builds: Iterable<MemberBuild> = []): Check {
+  check(command: Command, verify: Verify, builds: Iterable<MemberBuild> = []): MachineCheck {
     switch (command.kind) {
       case 'undecodable':
         return { kind: 'noise', refusal: undecodable(command.reason) }
@@ -278,11 +278,11 @@ export class StateMachine {
   }
 
   private checkBuilds(
-    message: Message | 'tick',
+    message: AdmittedMessage | 'tick',
     command: Command,
     verify: Verify,
     builds: Iterable<MemberBuild>,
-  ): Check {
+  ): MachineCheck {
     const { state, reader } = this
     const levelAfter = (): number =>
       this.attempt(command, verify, () => state.governance.featureLevel)

@@ -6,7 +6,7 @@ import { validateCheckReport } from '../approval/bodies/check.js'
 import { limits } from '../approval/limits.js'
 import { restoreId } from '../approval/recovery.js'
 import { refusal, type Refusal } from '../../base/errors.js'
-import type { Admitted, Message } from './admit.js'
+import type { Admitted, AdmittedMessage } from './admit.js'
 import { checkSameEpoch } from './epoch/earlier-changes.js'
 import type { State } from './state/state.js'
 
@@ -47,7 +47,7 @@ export function checkMessageLimits(state: State, { message, parts }: Admitted): 
 }
 
 /** Refuses a message that could cause a write on behalf of a change from before a restore. A pause cannot cause one. */
-function checkGrantUse(state: State, message: Message): Refusal | null {
+function checkGrantUse(state: State, message: AdmittedMessage): Refusal | null {
   const isResume = message.word === 'stage' && message.body.action === 'resume'
   if (message.word !== 'rollback' && message.word !== 'detect' && !isResume) return null
   const change = state.changes.get(message.body.changeId)

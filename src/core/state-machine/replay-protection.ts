@@ -13,7 +13,7 @@ import type { Hex16, Id } from '../approval/types.js'
 import { notAfterAheadMs } from './apply-context.js'
 import { saltOfMessage } from './audit/salts.js'
 import type { CommandResult } from './events.js'
-import type { Admitted, Message } from './admit.js'
+import type { Admitted, AdmittedMessage } from './admit.js'
 import { checkRowId, revisionRowId, seenRowId, type FirstResult } from './state/records.js'
 import type { State } from './state/state.js'
 
@@ -91,7 +91,11 @@ export function remember(
 }
 
 /** A message can be replayed after time is set back if no sequence number restarts and it leaves no other trace. */
-function canBeReplayed(state: State, { word, body }: Message, result: FirstResult): boolean {
+function canBeReplayed(
+  state: State,
+  { word, body }: AdmittedMessage,
+  result: FirstResult,
+): boolean {
   if (predates(state.governance, 'clockReset')) return false
   if ('seq' in body && word !== 'comment') return false
   // Only the latest tallies, and the latest reports about nodes, stay in the state.

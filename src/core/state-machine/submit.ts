@@ -20,7 +20,7 @@ import { ratify } from './emergency.js'
 import type { CommandResult } from './events.js'
 import { takeNodeReport } from './healing/node-reports.js'
 import { takeDetection } from './rollback/detect.js'
-import type { Admitted, Message } from './admit.js'
+import type { Admitted, AdmittedMessage } from './admit.js'
 import { checkMessageLimits } from './message-limits.js'
 import { propose } from './propose.js'
 import { checkRightToRead } from './readers/right-to-read.js'
@@ -117,7 +117,7 @@ function recordRefusal(
   return { kind: 'refused', refusal: refused, index }
 }
 
-const usesOf: Readonly<Record<Message['word'], readonly KeyUse[]>> = {
+const usesOf: Readonly<Record<AdmittedMessage['word'], readonly KeyUse[]>> = {
   propose: ['propose'],
   approve: ['approve'],
   reject: ['approve'],
@@ -135,7 +135,7 @@ const usesOf: Readonly<Record<Message['word'], readonly KeyUse[]>> = {
   ack: [],
 }
 
-const humanOnly: ReadonlySet<Message['word']> = new Set([
+const humanOnly: ReadonlySet<AdmittedMessage['word']> = new Set([
   'approve',
   'reject',
   'revoke',

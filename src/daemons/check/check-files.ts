@@ -14,21 +14,21 @@ import {
   isRead,
   laterAdvice,
   tryVariants,
-  type Subject,
+  type VariantSubject,
   type TriedWrites,
-  type Values,
+  type RunnerValues,
   type Variant,
 } from '../runner/index.js'
 import { cleanLines, plainText, shortened } from '../output-text.js'
 import { inFolder, namesOutsideFile, quotesKey, variablesFor } from '../sandbox/index.js'
 import { chooseResults, publishResult } from './findings.js'
 import { findWithheldFiles, isWithheld } from './foreign-files.js'
-import { noChange, type Launch, type Launcher } from './launcher.js'
+import { noChange, type CheckLaunch, type Launcher } from './launcher.js'
 import { readSarif } from './read-sarif.js'
 import { readsChange } from './reads-change.js'
 import { render, renderAfter, type Rendered } from './render.js'
 
-export interface CheckOutcome {
+export interface CheckedFilesOutcome {
   readonly passed: boolean
   /** Safe to publish, and not yet cut to the length of a result. */
   readonly text: string
@@ -52,7 +52,10 @@ interface CheckContext {
 }
 
 /** Throws if the runner itself is in trouble, which says nothing about the change. */
-export async function checkFiles(context: CheckContext, subject: Subject): Promise<CheckOutcome> {
+export async function checkFiles(
+  context: CheckContext,
+  subject: VariantSubject,
+): Promise<CheckedFilesOutcome> {
   const { plan } = context
   const reading = readingOf(plan)
   const unused = `The files of ${plan.service} use none of its paths.`
@@ -86,13 +89,13 @@ export async function checkFiles(context: CheckContext, subject: Subject): Promi
   return warned ? { ...warned, text: `${text} ${warned.text}` } : withoutOutput(true, text)
 }
 
-type Checked = CheckOutcome & { readonly outcome: 'pass' | 'fail' | 'inconclusive' }
+type Checked = CheckedFilesOutcome & { readonly outcome: 'pass' | 'fail' | 'inconclusive' }
 
-function withoutOutput(passed: boolean, text: string): CheckOutcome {
+function withoutOutput(passed: boolean, text: string): CheckedFilesOutcome {
   return { passed, text, output: [], isConfidential: false }
 }
 
-function outcomeOf({ now, fault }: TriedWrites<Checked>): CheckOutcome {
+function outcomeOf({ now, fault }: TriedWrites<Checked>): CheckedFilesOutcome {
   if (fault === undefined) return now
   const { when, result, isBlamed } = fault
   if (isBlamed) return aboutOtherValues(`It fails ${when}. ${laterAdvice} The result`, result)
@@ -106,7 +109,7 @@ function outcomeOf({ now, fault }: TriedWrites<Checked>): CheckOutcome {
 }
 
 /** Findings about other values than the diff shows get no place in it. */
-function aboutOtherValues(lead: string, outcome: CheckOutcome): CheckOutcome {
+function aboutOtherValues(lead: string, outcome: CheckedFilesOutcome): CheckedFilesOutcome {
   const findings = (outcome.findings ?? []).map(({ level, path: at, message }) => ({
     level,
     message: at === undefined ? message : `${at} ${message}`,
@@ -116,9 +119,9 @@ function aboutOtherValues(lead: string, outcome: CheckOutcome): CheckOutcome {
 
 async function checkValues(
   context: CheckContext,
-  { opened: change, active }: Subject,
+  { opened: change, active }: VariantSubject,
   { values, before }: Variant,
-): Promise<CheckOutcome> {
+): Promise<CheckedFilesOutcome> {
   const { plan, launcher } = context
   const rendered = await renderAfter(plan, values, before)
   if (typeof rendered === 'string')
@@ -177,7 +180,7 @@ function cannotTell(why: string): Error {
 /** Line numbers, times and process ids differ between two runs that fail for one reason. */
 const withoutNumbers = (text: string): string => text.replace(/\d+/g, '')
 
-function complaintOf({ output, findings = [] }: CheckOutcome): string {
+function complaintOf({ output, findings = [] }: CheckedFilesOutcome): string {
   return [...output, ...findings.map(({ message }) => message).sort()].join('\n')
 }
 
@@ -188,18 +191,18 @@ function standInNote({ replaced }: Rendered, unseen: readonly string[]): string 
 }
 
 interface Attempt {
-  readonly launch: Launch
+  readonly launch: CheckLaunch
   readonly change: OpenedRevision
   /** The variables that name the change to the command. */
   readonly named: Readonly<Record<string, string>>
   readonly rendered: Rendered
-  readonly values: Values
+  readonly values: RunnerValues
 }
 
 async function checkRendered(
   { plan, variables, keyText, signal }: CheckContext,
   { launch, change, named, rendered, values }: Attempt,
-): Promise<CheckOutcome> {
+): Promise<CheckedFilesOutcome> {
   const { program, parameters } = plan.check
   const texts = rendered.contents.map((content) => Buffer.from(content).toString())
   const lacking = findNamedForeignFiles(plan.service, texts).filter((file) =>

@@ -8,7 +8,7 @@ import {
   type ReportedFinding,
 } from '../../domain/checks/index.js'
 import type { CheckPlan } from '../file-agent/index.js'
-import type { Values } from '../runner/index.js'
+import type { RunnerValues } from '../runner/index.js'
 import { cleanLines, shortened } from '../output-text.js'
 import type { SarifResult } from './read-sarif.js'
 
@@ -21,7 +21,7 @@ const scannedLengthMax = 8192
 export function chooseResults(
   results: readonly SarifResult[],
   { files, check }: CheckPlan,
-  values: Values,
+  values: RunnerValues,
   { ops }: ProposeBody,
 ): readonly Located[] {
   const written = new Set<string | undefined>(ops.map(({ path }) => path))
@@ -44,7 +44,7 @@ export function chooseResults(
 const messageBytesMax = 240
 
 /** Masks before it shortens, because a part of a secret would not be recognised. */
-export function publishResult(result: Located, values: Values): ReportedFinding {
+export function publishResult(result: Located, values: RunnerValues): ReportedFinding {
   const { level, place, file, line, message, rule } = result
   const where = place === undefined && file !== '' ? `${file}:${line ?? ''} ` : ''
   const text = cleanLines(`${where}${message} ${rule && `(${rule})`}`, values).join(' ')

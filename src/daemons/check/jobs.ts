@@ -20,17 +20,17 @@ import {
   readLatestValues,
   runJobs,
   type DueJobs,
-  type Job,
+  type RunnerJob,
   type JobKind,
-  type Values,
+  type RunnerValues,
 } from '../runner/index.js'
 import { shortened } from '../output-text.js'
 import { type Confinement } from '../sandbox/index.js'
-import { checkFiles, type CheckOutcome } from './check-files.js'
+import { checkFiles, type CheckedFilesOutcome } from './check-files.js'
 import { Launcher } from './launcher.js'
 
 export type CheckEvent =
-  | { readonly kind: 'signed'; readonly change: ChangeView; readonly outcome: CheckOutcome }
+  | { readonly kind: 'signed'; readonly change: ChangeView; readonly outcome: CheckedFilesOutcome }
   /** Nothing was signed. A runner that follows the changes tries again. */
   | { readonly kind: 'trouble'; readonly changeId: string; readonly error: CountersignError }
   /** Reported once per outage. */
@@ -53,7 +53,7 @@ interface CheckOptions {
   readonly report: (event: CheckEvent) => void
 }
 
-interface CheckJob extends Job {
+interface CheckJob extends RunnerJob {
   readonly contentDigest: string
   /** The log index at which the result was seen to be missing. Older values would be outdated already. */
   readonly seenAt: number
@@ -62,7 +62,7 @@ interface CheckJob extends Job {
 interface Snapshot {
   readonly basedOn: number
   readonly readAtMs: number
-  readonly values: Promise<Values>
+  readonly values: Promise<RunnerValues>
 }
 
 /** No watch reports proposals, so the runner polls. */

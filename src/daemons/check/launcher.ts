@@ -5,7 +5,7 @@
 import { realpath } from 'node:fs/promises'
 import path from 'node:path'
 import { sha256Hex } from '../../core/signing/index.js'
-import type { Check } from '../file-agent/index.js'
+import type { PlannedCheck } from '../file-agent/index.js'
 import {
   inFolder,
   runCommand,
@@ -16,10 +16,10 @@ import {
   type Confinement,
 } from '../sandbox/index.js'
 
-export type Launch = (place: CommandPlace) => Promise<CommandRun>
+export type CheckLaunch = (place: CommandPlace) => Promise<CommandRun>
 
 interface LauncherOptions {
-  readonly check: Check
+  readonly check: PlannedCheck
   /** Undefined if bubblewrap does not work here. */
   readonly confinement: Confinement | undefined
   readonly variables: Readonly<NodeJS.ProcessEnv>
@@ -59,9 +59,9 @@ export class Launcher {
   }
 
   /** `approved` are the files with the active values. Those that it lacks are empty. */
-  async launchFor(approved: readonly Uint8Array[]): Promise<Launch> {
+  async launchFor(approved: readonly Uint8Array[]): Promise<CheckLaunch> {
     const { check, confinement, onUnconfined } = this.#options
-    const unconfined: Launch = (place) => runCommand(check, place)
+    const unconfined: CheckLaunch = (place) => runCommand(check, place)
     if (confinement === undefined) return unconfined
     const digests = approved.map((content) => sha256Hex(content)).join()
     if (digests !== this.#decidedFor) {
@@ -82,11 +82,11 @@ export class Launcher {
     approved: readonly Uint8Array[],
   ): Promise<boolean | undefined> {
     const { check, variables, signal } = this.#options
-    const tryApproved = (launch: Launch): Promise<CommandRun> =>
+    const tryApproved = (launch: CheckLaunch): Promise<CommandRun> =>
       inFolder(check, approved, (folder) =>
         launch({ folder, variables: { ...variablesFor(variables, folder), ...noChange }, signal }),
       )
-    const confined: Launch = (place) => runConfined(confinement, check, place)
+    const confined: CheckLaunch = (place) => runConfined(confinement, check, place)
     const first = await tryApproved(confined)
     if (hasWorked(first)) return true
     const free = await tryApproved((place) => runCommand(check, place))
@@ -122,7 +122,7 @@ function isHindered(confined: CommandRun, free: CommandRun): boolean {
 /** A harmless change may name a new log file. The command then runs again, with a throwaway layer over that folder. */
 async function runDiscardingWrites(
   confinement: Confinement,
-  check: Check,
+  check: PlannedCheck,
   place: CommandPlace,
 ): Promise<CommandRun> {
   const overlaid: string[] = []

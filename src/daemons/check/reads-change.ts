@@ -4,14 +4,14 @@
  */
 import { readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
-import type { Check } from '../file-agent/index.js'
+import type { PlannedCheck } from '../file-agent/index.js'
 
 const variable = /CHECK_(?:CHANGE|REVISION)/
 const scriptBytesMax = 1024 * 1024
 
 /** A run without a change shows nothing about such a command. Only the owner's words and files are searched. */
 export async function readsChange(
-  { program, parameters, copies }: Check,
+  { program, parameters, copies }: PlannedCheck,
   { PATH = '' }: Readonly<NodeJS.ProcessEnv>,
 ): Promise<boolean> {
   const scripts = [

@@ -10,7 +10,7 @@ import {
   type CheckPlan,
 } from '../file-agent/index.js'
 import { withSecretStandIns } from '../made-up/index.js'
-import type { Values } from '../runner/index.js'
+import type { RunnerValues } from '../runner/index.js'
 
 export interface Rendered {
   /** In the order of the plan's files. */
@@ -18,7 +18,7 @@ export interface Rendered {
   /** True if a real secret was opened. */
   readonly hasSecrets: boolean
   /** The sealed values that got a stand-in. */
-  readonly replaced: Values
+  readonly replaced: RunnerValues
   /** The paths among them of whole texts, lists and mappings, whose stand-ins are empty. */
   readonly opaque: readonly string[]
   /** The positions of the files that are empty although the plan does not allow that. */
@@ -28,8 +28,8 @@ export interface Rendered {
 /** Also returns a reason if a file loses all its content, which the agent would refuse. */
 export async function renderAfter(
   plan: CheckPlan,
-  values: Values,
-  before: Values,
+  values: RunnerValues,
+  before: RunnerValues,
 ): Promise<Rendered | string> {
   const rendered = await render(plan, values, before)
   if (typeof rendered === 'string' || rendered.empty.length === 0) return rendered
@@ -42,8 +42,8 @@ export async function renderAfter(
 /** Returns the reason if the agent could not write the files either. It names paths, and never a value. */
 export async function render(
   plan: CheckPlan,
-  values: Values,
-  before: Values = values,
+  values: RunnerValues,
+  before: RunnerValues = values,
 ): Promise<Rendered | string> {
   try {
     const opened = await openValues(plan, { revision: 0, values })

@@ -7,7 +7,7 @@ import { jsonRecord, keys, readJson } from './records.js'
  * Evidence that keys trusted by this edge signed a different or an older history of the audit log. A slow or
  * unreachable node cannot cause this. Each alarm is stored with both checkpoints.
  */
-export interface Alarm {
+export interface EdgeAlarm {
   /** `other-root`, `split-view` or `roll-back`, as in `audit monitor`. */
   readonly kind: string
   readonly found: string
@@ -19,26 +19,26 @@ export interface Alarm {
   readonly seen: string
 }
 
-export class Alarms {
+export class EdgeAlarms {
   readonly #store: EdgeStore
   /** The most recent alarms, newest first. */
-  #latest: readonly Alarm[]
+  #latest: readonly EdgeAlarm[]
   #count: number
 
-  private constructor(store: EdgeStore, latest: readonly Alarm[], count: number) {
+  private constructor(store: EdgeStore, latest: readonly EdgeAlarm[], count: number) {
     this.#store = store
     this.#latest = latest
     this.#count = count
   }
 
-  static async read(store: EdgeStore): Promise<Alarms> {
-    const alarms: Alarm[] = []
+  static async read(store: EdgeStore): Promise<EdgeAlarms> {
+    const alarms: EdgeAlarm[] = []
     for await (const [, content] of store.below(keys.alarms))
-      alarms.unshift(readJson(content) as Alarm)
-    return new Alarms(store, alarms.slice(0, alarmsShownMax), alarms.length)
+      alarms.unshift(readJson(content) as EdgeAlarm)
+    return new EdgeAlarms(store, alarms.slice(0, alarmsShownMax), alarms.length)
   }
 
-  get latest(): readonly Alarm[] {
+  get latest(): readonly EdgeAlarm[] {
     return this.#latest
   }
 
@@ -50,9 +50,9 @@ export class Alarms {
   /**
    * Stores an alarm for a LOG_CONTRADICTED error. Returns null for other errors, and for a repeat of a recent alarm.
    */
-  async raise(error: CountersignError, address: string, timeMs: number): Promise<Alarm | null> {
+  async raise(error: CountersignError, address: string, timeMs: number): Promise<EdgeAlarm | null> {
     if (error.code !== 'LOG_CONTRADICTED') return null
-    const { kind, before, seen } = error.details as Pick<Alarm, 'kind' | 'before' | 'seen'>
+    const { kind, before, seen } = error.details as Pick<EdgeAlarm, 'kind' | 'before' | 'seen'>
     if (this.#latest.some((each) => each.kind === kind && textOf(each.seen) === textOf(seen))) {
       return null
     }

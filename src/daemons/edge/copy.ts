@@ -21,14 +21,14 @@ import {
 import type { WatchBatch } from '../../server/node/ports/index.js'
 import type { AsyncSigner } from '../../core/signing/index.js'
 import { EdgeStore } from '../../server/storage/index.js'
-import { Alarms, type Alarm } from './alarms.js'
+import { EdgeAlarms, type EdgeAlarm } from './alarms.js'
 import { CopyFollower, type FollowerOptions } from './follower.js'
 import { seenAtMs } from './known-log.js'
-import { defaultPace, type Pace } from './limits.js'
-import { Replica, type ReplicaOptions } from './replica.js'
+import { defaultPace, type EdgePace } from './limits.js'
+import { EdgeData, type EdgeDataOptions } from './replica.js'
 
 export interface CopyOptions
-  extends FollowerOptions, Pick<ReplicaOptions, 'completed' | 'switched'> {
+  extends FollowerOptions, Pick<EdgeDataOptions, 'completed' | 'switched'> {
   /** The upstreams: `host:port` of the client ports of nodes or other edges. Default: the nodes of `source`. */
   readonly join?: readonly string[]
   /** The cluster folder, which is reread, and further files of learned nodes. */
@@ -50,10 +50,10 @@ export interface CopyOptions
   readonly directory: string
   /** The identity with which the copy reads. It copies only the paths that this reader may read. */
   readonly readAs?: ReadAs<AsyncSigner>
-  readonly pace?: Pace
+  readonly pace?: EdgePace
 }
 
-export interface CopyEvents extends Pick<ReplicaOptions, 'refreshed'> {
+export interface CopyEvents extends Pick<EdgeDataOptions, 'refreshed'> {
   /** Called in the same event-loop iteration in which the view changes. */
   readonly activated?: (batches: readonly WatchBatch[]) => void
 }
@@ -81,12 +81,12 @@ export interface CopyStatus {
     /** The number of upstream answers that failed verification since the start. */
     readonly refused: number
   }
-  readonly alarms: { readonly count: number; readonly latest: readonly Alarm[] }
+  readonly alarms: { readonly count: number; readonly latest: readonly EdgeAlarm[] }
 }
 
 export interface Copy {
   readonly clusterId: string
-  readonly replica: Replica
+  readonly edgeData: EdgeData
   readonly store: Pick<EdgeStore, 'get' | 'write'>
   /** The connection to the upstreams. */
   readonly client: Pick<CountersignClient, 'report' | 'turn'>
@@ -135,7 +135,7 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
     const { activated = () => undefined, refreshed } = events
     const listeners = { completed, refreshed, switched }
     const { pace = defaultPace } = options
-    const replica = await Replica.read({
+    const edgeData = await EdgeData.read({
       store,
       genesis,
       clusterId,
@@ -144,22 +144,22 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
       recheckMs: pace.checkpointEveryMs,
       ...listeners,
     })
-    accepts = (restore) => replica.accepts(restore)
-    const alarms = await Alarms.read(store)
+    accepts = (restore) => edgeData.accepts(restore)
+    const alarms = await EdgeAlarms.read(store)
     const follower = new CopyFollower({
       ...options,
       client,
       upstreams,
       trust: clientTrust,
-      replica,
+      edgeData,
       alarms,
       activated,
       pace,
     })
-    const seenAt = () => replica.confirmed && seenAtMs(replica.confirmed.certified)
+    const seenAt = () => edgeData.confirmed && seenAtMs(edgeData.confirmed.certified)
     return {
       clusterId,
-      replica,
+      edgeData,
       store,
       client,
       follower,
@@ -171,18 +171,18 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
       },
       nowMs: (ownMs = wallMs()) => Math.max(ownMs, seenAt() ?? 0),
       status() {
-        const { confirmed, view } = replica
+        const { confirmed, view } = edgeData
         const { address: following, problem, refused, stuck } = follower.above
         return {
           clusterId,
           ready: confirmed !== null && stuck === null,
           freshness: follower.freshness,
           stuck: stuck && { code: stuck.code, message: stuck.message },
-          viewAgeMs: confirmed && replica.ageMs(wallMs()),
+          viewAgeMs: confirmed && edgeData.ageMs(wallMs()),
           viewSeenAt: seenAt(),
           revision: view.revision,
           paths: view.size,
-          skippedPaths: replica.skipped.under('/').length,
+          skippedPaths: edgeData.skipped.under('/').length,
           above: {
             addresses: client.addresses,
             following,
@@ -193,7 +193,7 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
         }
       },
       async close() {
-        await replica.settled()
+        await edgeData.settled()
         await release()
       },
     }

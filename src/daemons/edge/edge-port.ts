@@ -7,7 +7,7 @@ import type {
   ConfigPort,
   Consistency,
   EntryReads,
-  ReceiptLevel,
+  ServedReceiptLevel,
   WatchBatch,
   WatchRequest,
   WatchSubscription,
@@ -15,11 +15,11 @@ import type {
 import { WatchHub } from '../../server/node/engine/watch-hub.js'
 import type { ProvenLevel } from '../../core/audit/receipt/index.js'
 import { watchersMax } from './limits.js'
-import type { Replica } from './replica.js'
+import type { EdgeData } from './replica.js'
 import type { ServedReceipts } from './served-receipts.js'
 
 interface EdgePortOptions {
-  readonly replica: Replica
+  readonly edgeData: EdgeData
   readonly receipts: Pick<ServedReceipts, 'of'>
   /** The level of the receipts that the replica accepts. */
   readonly level: ProvenLevel
@@ -30,61 +30,61 @@ interface EdgePortOptions {
 
 export class EdgePort implements ConfigPort {
   readonly #options: EdgePortOptions
-  readonly #replica: Replica
+  readonly #edgeData: EdgeData
   readonly #hub: WatchHub
   readonly #reads: EntryReads
   /** The hub delivers only in order, so late writes reach the watchers through these. */
   readonly #lateListeners = new Set<(batch: WatchBatch) => void>()
 
   constructor(options: EdgePortOptions) {
-    const { replica } = options
+    const { edgeData } = options
     this.#options = options
-    this.#replica = replica
+    this.#edgeData = edgeData
     this.#hub = new WatchHub({
-      catchUp: (...args) => replica.view.catchUp(...args, { withNotices: true }),
-      appliedIndex: () => replica.view.revision,
+      catchUp: (...args) => edgeData.view.catchUp(...args, { withNotices: true }),
+      appliedIndex: () => edgeData.view.revision,
       timeSlices,
       watchersMax,
     })
     this.#reads = {
       get(path, viewer) {
-        replica.skipped.requirePresent(path, viewer)
-        const entry = replica.view.get(path, viewer)
-        const rollout = replica.view.rolloutAt(path)
+        edgeData.skipped.requirePresent(path, viewer)
+        const entry = edgeData.view.get(path, viewer)
+        const rollout = edgeData.view.rolloutAt(path)
         return entry && rollout ? { ...entry, rollout } : entry
       },
       paths(prefix, page, viewer) {
-        const paths = replica.view.list(prefix, page, viewer).map(({ path }) => path)
+        const paths = edgeData.view.list(prefix, page, viewer).map(({ path }) => path)
         const next = paths.length < page.limit ? null : (paths.at(-1) ?? null)
         // A listing then fails at a missing value, unless its reader may not see that path anyway.
-        const missing = replica.skipped
+        const missing = edgeData.skipped
           .missingIn(prefix, viewer)
           .filter((path) => path > (page.after ?? '') && (next === null || path < next))
         return { paths: missing.length === 0 ? paths : [...paths, ...missing].sort(), next }
       },
-      touched: (since) => replica.view.touches.since(since),
+      touched: (since) => edgeData.view.touches.since(since),
       history: (path, page) => {
-        replica.skipped.requirePresent(path, 'tree')
-        return replica.view.history(path, page)
+        edgeData.skipped.requirePresent(path, 'tree')
+        return edgeData.view.history(path, page)
       },
     }
   }
 
   readonly present: ConfigPort['present'] = {
     clusterId: () => this.#options.clusterId,
-    revision: () => this.#replica.view.revision,
-    get: (path, viewer) => this.#replica.view.get(path, viewer),
-    list: (prefix, page, viewer) => this.#replica.view.list(prefix, page, viewer),
-    filterFor: (person) => this.#replica.view.filterFor(person),
+    revision: () => this.#edgeData.view.revision,
+    get: (path, viewer) => this.#edgeData.view.get(path, viewer),
+    list: (prefix, page, viewer) => this.#edgeData.view.list(prefix, page, viewer),
+    filterFor: (person) => this.#edgeData.view.filterFor(person),
   }
 
   readonly versions: ConfigPort['versions'] = {
     ofList: (prefix, viewer) => {
-      const { view, skipped } = this.#replica
+      const { view, skipped } = this.#edgeData
       // A skipped change writes nothing here, but can make the list fail.
       return skipped.missingIn(prefix, viewer).length > 0 ? null : view.listVersion(prefix, viewer)
     },
-    ofReceipts: (ids) => ids.map((id) => this.#replica.view.touches.versionOf(id)).join(),
+    ofReceipts: (ids) => ids.map((id) => this.#edgeData.view.touches.versionOf(id)).join(),
   }
 
   get watchers(): number {
@@ -102,7 +102,7 @@ export class EdgePort implements ConfigPort {
 
   /** Reports whether a watcher lacks a skipped change. Another edge keeps track of those that it was told of. */
   isLacking(request: WatchRequest): boolean {
-    const { skipped } = this.#replica
+    const { skipped } = this.#edgeData
     if (request.everyStage === true) return skipped.hasUntold
     return prefixesIn(request).some((prefix) => skipped.under(prefix).length > 0)
   }
@@ -113,13 +113,13 @@ export class EdgePort implements ConfigPort {
   ): Promise<{ readonly value: T; readonly revision: number }> {
     return this.#answer(consistency, () => ({
       value: query(this.#reads),
-      revision: this.#replica.view.revision,
+      revision: this.#edgeData.view.revision,
     }))
   }
 
   watch(request: WatchRequest, next: (batch: WatchBatch) => void): WatchSubscription {
-    this.#replica.requireComplete()
-    const { view, skipped } = this.#replica
+    this.#edgeData.requireComplete()
+    const { view, skipped } = this.#edgeData
     const { reader, afterRevision, isProven = false, everyStage = false } = request
     // A watch from the beginning stands in for a listing.
     for (const prefix of afterRevision === 0 && !isProven ? prefixesIn(request) : []) {
@@ -153,7 +153,10 @@ export class EdgePort implements ConfigPort {
 
   async receipt(
     changeId: string,
-    { level, consistency }: { readonly level: ReceiptLevel; readonly consistency: Consistency },
+    {
+      level,
+      consistency,
+    }: { readonly level: ServedReceiptLevel; readonly consistency: Consistency },
   ): Promise<Uint8Array> {
     const receipt = await this.#answer(consistency, () => this.#options.receipts.of(changeId))
     if (receipt === null) {
@@ -177,15 +180,15 @@ export class EdgePort implements ConfigPort {
 
   readonly audit: ConfigPort['audit'] = {
     upToDate: () => Promise.resolve(),
-    checkpoint: () => this.#replica.confirmed?.certified.text ?? null,
-    consistency: (from, to) => Promise.resolve(this.#replica.proofBetween(from, to)),
+    checkpoint: () => this.#edgeData.confirmed?.certified.text ?? null,
+    consistency: (from, to) => Promise.resolve(this.#edgeData.proofBetween(from, to)),
   }
 
   status(): ReturnType<ConfigPort['status']> {
-    const { confirmed, view } = this.#replica
+    const { confirmed, view } = this.#edgeData
     const certified = confirmed && {
       size: Number(confirmed.certified.tree.size),
-      ageMs: this.#replica.ageMs(this.#options.wallMs()),
+      ageMs: this.#edgeData.ageMs(this.#options.wallMs()),
     }
     return {
       ready: this.#options.isReady(),
@@ -195,7 +198,7 @@ export class EdgePort implements ConfigPort {
   }
 
   async #answer<T>(consistency: Consistency, read: () => T): Promise<Awaited<T>> {
-    this.#replica.requireComplete()
+    this.#edgeData.requireComplete()
     if (consistency === 'local') return await read()
     const message = 'An edge serves only `local` reads, because its copy may be behind.'
     throw new CountersignError('ASK_A_NODE', message)

@@ -70,13 +70,13 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
       forBrowsers?.changed()
     },
   })
-  const { replica, follower, clusterId } = copy
+  const { edgeData, follower, clusterId } = copy
   const isReady = (): boolean => copy.status().ready
   const receipts = new ServedReceipts(copy)
-  const port = new EdgePort({ receipts, replica, level, wallMs, clusterId, isReady })
+  const port = new EdgePort({ receipts, edgeData, level, wallMs, clusterId, isReady })
   const forBrowsers =
     flags &&
-    createFlagsServer({ ...flags, replica, isReady, connectionsMax: httpMax, unexpected: warnOf })
+    createFlagsServer({ ...flags, edgeData, isReady, connectionsMax: httpMax, unexpected: warnOf })
   const reports = new EdgeReports(copy, port.present, options)
   const unreadable = new UnreadablePaths(copy, options)
   const undo: (() => unknown)[] = [

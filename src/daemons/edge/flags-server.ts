@@ -14,10 +14,10 @@ import { addOfrepRoutes, eventsRoute, FlagEvents, ofrepRoot } from '../ofrep/ind
 import { readersWithin } from './http-server.js'
 import { requestTimeoutMs } from './limits.js'
 import { PublicFlags } from './public-flags.js'
-import type { Replica } from './replica.js'
+import type { EdgeData } from './replica.js'
 
 interface FlagsOptions {
-  readonly replica: Pick<Replica, 'view' | 'requireComplete'>
+  readonly edgeData: Pick<EdgeData, 'view' | 'requireComplete'>
   /** The sites whose pages may ask, or "*". */
   readonly origins: readonly string[]
   readonly isReady: () => boolean
@@ -42,7 +42,7 @@ const routes: readonly RouteRow[] = [
 ]
 
 export function createFlagsServer(options: FlagsOptions): FlagsServer {
-  const { replica, origins, isReady, connectionsMax, unexpected } = options
+  const { edgeData, origins, isReady, connectionsMax, unexpected } = options
   const server = fastifyWithSchemasOnDemand({
     bodyLimit: 1024,
     requestTimeout: requestTimeoutMs,
@@ -57,7 +57,7 @@ export function createFlagsServer(options: FlagsOptions): FlagsServer {
   addSecurityHeaders(server)
   allowOrigins(server, origins)
   const events = new FlagEvents(readersWithin(connectionsMax))
-  const flags = new PublicFlags(replica, (prefix) => events.announce(prefix))
+  const flags = new PublicFlags(edgeData, (prefix) => events.announce(prefix))
   addOfrepRoutes(server, {
     prefixOf,
     flagsOf: (prefix) => flags.of(prefix),

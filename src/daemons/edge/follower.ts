@@ -22,16 +22,16 @@ import type {
   TrustOptions,
 } from '../../client/api/index.js'
 import type { WatchBatch } from '../../server/node/ports/index.js'
-import type { Alarm, Alarms } from './alarms.js'
-import { seenAtMs, type Proofs } from './known-log.js'
-import { answerMs, refusedForMs, staleMs, type Pace } from './limits.js'
+import type { EdgeAlarm, EdgeAlarms } from './alarms.js'
+import { seenAtMs, type EdgeProofs } from './known-log.js'
+import { answerMs, refusedForMs, staleMs, type EdgePace } from './limits.js'
 import { isRefusal, Refusals } from './refusals.js'
-import type { ProvenBatch, Replica } from './replica.js'
+import type { EdgeBatch, EdgeData } from './replica.js'
 
 export interface FollowerOptions {
   readonly wallMs: () => number
   readonly listener?: FreshnessEvents
-  readonly alarmed: (alarm: Alarm) => void
+  readonly alarmed: (alarm: EdgeAlarm) => void
   /** Called once per error code when the upstreams keep sending data that the copy refuses. */
   readonly stuck?: (error: CountersignError) => void
   /** Called when the skipped changes that the copy lacks are others than before, and with null when none is left. */
@@ -44,10 +44,10 @@ interface FollowerPorts extends FollowerOptions, Pick<ConnectOptions, 'readAs'> 
   readonly client: CountersignClient
   readonly upstreams: Upstreams
   readonly trust: TrustOptions
-  readonly replica: Replica
-  readonly alarms: Alarms
+  readonly edgeData: EdgeData
+  readonly alarms: EdgeAlarms
   readonly activated: (batches: readonly WatchBatch[]) => void
-  readonly pace: Pace
+  readonly pace: EdgePace
 }
 
 interface UpstreamState {
@@ -80,7 +80,7 @@ export class CopyFollower {
     this.#ports = ports
     const tries = Math.min(ports.client.addresses.length, 3)
     this.#refusals = new Refusals(tries * (ports.pace.refusedForMs ?? refusedForMs))
-    const { client, upstreams, replica, pace } = ports
+    const { client, upstreams, edgeData, pace } = ports
     const { listener = { stale: () => undefined, fresh: () => undefined } } = ports
     this.#follower = new Follower({
       client,
@@ -88,9 +88,9 @@ export class CopyFollower {
       listener,
       pace,
       watch: { prefix: '/', everyStage: true },
-      skips: replica.skipped.skips,
-      revision: () => replica.view.revision,
-      confirmedAt: replica.confirmed ? seenAtMs(replica.confirmed.certified) : undefined,
+      skips: edgeData.skipped.skips,
+      revision: () => edgeData.view.revision,
+      confirmedAt: edgeData.confirmed ? seenAtMs(edgeData.confirmed.certified) : undefined,
       take: (event) => this.#take(event),
       doubt: () => this.above.stuck,
     })
@@ -123,23 +123,23 @@ export class CopyFollower {
   }
 
   async #take(event: SettledEvent): Promise<void> {
-    const { replica, activated, wallMs } = this.#ports
+    const { edgeData, activated, wallMs } = this.#ports
     switch (event.kind) {
       case 'started':
         this.#sinceMs = wallMs()
         this.#problem = null
         return
       case 'batch':
-        await replica.activated(event.activations.map(provenBatch), this.#proofs(), activated)
+        await edgeData.activated(event.activations.map(provenBatch), this.#proofs(), activated)
         this.#onProgress()
         return
       case 'snapshot':
         // A snapshot proves its values but not that it is complete, so it is accepted only after a restore.
-        await replica.restored(event, activated)
+        await edgeData.restored(event, activated)
         this.#onProgress()
         return
       case 'progress':
-        await replica.progressed(event.revision)
+        await edgeData.progressed(event.revision)
         this.#reportLack()
         return
       case 'resuming':
@@ -148,23 +148,23 @@ export class CopyFollower {
   }
 
   async #pollCheckpoints(): Promise<void> {
-    const { pace, replica } = this.#ports
+    const { pace, edgeData } = this.#ports
     const { signal } = this.#stop
     while (!signal.aborted) {
       await this.#pollCheckpoint().catch((thrown: unknown) =>
         this.#onError(CountersignError.from(thrown)),
       )
       // Poll faster at first, because nothing is served until a checkpoint confirms the copy.
-      await pause(replica.confirmed === null ? pace.followAgainMs : pace.checkpointEveryMs, signal)
+      await pause(edgeData.confirmed === null ? pace.followAgainMs : pace.checkpointEveryMs, signal)
     }
   }
 
   async #pollCheckpoint(): Promise<void> {
-    const { client, replica, wallMs } = this.#ports
+    const { client, edgeData, wallMs } = this.#ports
     const { address } = this.#follower
     if (address === null) return this.#tellIfStuck()
     // A stale upstream may itself be partitioned, so try another one.
-    const isOld = replica.ageMs(wallMs()) > staleMs && wallMs() - this.#sinceMs > staleMs
+    const isOld = edgeData.ageMs(wallMs()) > staleMs && wallMs() - this.#sinceMs > staleMs
     if (isOld && client.addresses.length > 1) this.#follower.moveOn()
     const how = {
       deadlineMs: answerMs,
@@ -173,18 +173,18 @@ export class CopyFollower {
     }
     const { checkpoint, revision } = await client.checkpoint(address, how)
     try {
-      await replica.checkpoint(checkpoint, revision, this.#proofs())
+      await edgeData.checkpoint(checkpoint, revision, this.#proofs())
     } catch (thrown) {
       if (isRefusal(CountersignError.from(thrown)) && client.addresses.length > 1)
         this.#follower.moveOn()
       throw thrown
     }
     this.#problem = null
-    if (replica.isCaughtUp) this.#onProgress()
+    if (edgeData.isCaughtUp) this.#onProgress()
   }
 
   #findings(): NonNullable<StatusView['readers']> {
-    const { revision } = this.#ports.replica.view
+    const { revision } = this.#ports.edgeData.view
     const stuck = this.above.stuck === null ? [] : [{ kind: 'stuck', isEdge: true, revision }]
     return [...stuck, ...(this.readers() ?? [])]
   }
@@ -196,7 +196,7 @@ export class CopyFollower {
   }
 
   #reportLack(): void {
-    const lack = skippedError(this.#ports.replica.skipped.skips.open)
+    const lack = skippedError(this.#ports.edgeData.skipped.skips.open)
     if (lack?.message !== this.#reportedLack) this.#ports.skipped?.(lack)
     this.#reportedLack = lack?.message
   }
@@ -207,7 +207,7 @@ export class CopyFollower {
   }
 
   /** Requests consistency proofs from the current upstream first, then from the others. */
-  #proofs(): Proofs {
+  #proofs(): EdgeProofs {
     const { client } = this.#ports
     const { signal } = this.#stop
     const { address } = this.#follower
@@ -252,7 +252,7 @@ const fatal: ReadonlySet<string> = new Set([
   'INTERNAL',
 ])
 
-function provenBatch(event: Extract<WatchEvent, { readonly kind: 'batch' }>): ProvenBatch {
+function provenBatch(event: Extract<WatchEvent, { readonly kind: 'batch' }>): EdgeBatch {
   const { revision, at, changeId, written, receipt } = event
   if (receipt === undefined) {
     throw new CountersignError(

@@ -18,7 +18,7 @@ import { parseNote, renderNote, type Note } from '../../core/signing/index.js'
 import { passingSizesMax } from './limits.js'
 
 /** A checkpoint that the policy has accepted. */
-export interface Certified {
+export interface CertifiedLog {
   readonly tree: SizedTree
   /** The checkpoint as a signed note. */
   readonly text: string
@@ -29,18 +29,18 @@ export interface Certified {
 type ContradictionKind = 'other-root' | 'split-view' | 'roll-back'
 
 /** Yields consistency proofs between two sizes (smaller first), one from each upstream that has one. */
-export type Proofs = (first: bigint, second: bigint) => AsyncIterable<readonly Uint8Array[]>
+export type EdgeProofs = (first: bigint, second: bigint) => AsyncIterable<readonly Uint8Array[]>
 
 export class KnownLog {
   readonly #tree: TreeByProofs
-  #tip: Certified | null
+  #tip: CertifiedLog | null
 
-  constructor(steps: readonly TreeStep[], tip: Certified | null) {
+  constructor(steps: readonly TreeStep[], tip: CertifiedLog | null) {
     this.#tree = new TreeByProofs(steps, passingSizesMax)
     this.#tip = tip
   }
 
-  get tip(): Certified | null {
+  get tip(): CertifiedLog | null {
     return this.#tip
   }
 
@@ -54,7 +54,7 @@ export class KnownLog {
    * LOG_CONTRADICTED if the tree has a different history or its cosigners had signed a larger one before, and UNPROVEN
    * if no upstream supplies a proof.
    */
-  async take(seen: Certified, isKept: boolean, proofs: Proofs): Promise<TreeChange> {
+  async take(seen: CertifiedLog, isKept: boolean, proofs: EdgeProofs): Promise<TreeChange> {
     const tip = this.#tip
     const { tree } = seen
     const known = this.#tree.rootAt(tree.size)
@@ -71,7 +71,7 @@ export class KnownLog {
     return change
   }
 
-  async #join(seen: Certified, isKept: boolean, proofs: Proofs): Promise<TreeChange> {
+  async #join(seen: CertifiedLog, isKept: boolean, proofs: EdgeProofs): Promise<TreeChange> {
     const { tree } = seen
     const tip = this.#tip?.tree ?? tree
     const [first, second] = tree.size < tip.size ? [tree.size, tip.size] : [tip.size, tree.size]
@@ -96,7 +96,7 @@ export class KnownLog {
 const nothing: TreeChange = { written: [], gone: [] }
 
 /** Throws CHECKPOINT_MALFORMED, CHECKPOINT_INVALID or CHECKPOINT_UNDECIDED. */
-export function certifiedCheckpoint(policy: TrustPolicy, bytes: Uint8Array): Certified {
+export function certifiedCheckpoint(policy: TrustPolicy, bytes: Uint8Array): CertifiedLog {
   const note = parseNote(bytes)
   const checkpoint = note.kind === 'ok' ? parseCheckpoint(note.value.text) : note
   if (note.kind === 'refused' || checkpoint.kind === 'refused') {
@@ -109,7 +109,7 @@ export function certifiedCheckpoint(policy: TrustPolicy, bytes: Uint8Array): Cer
 export function certifiedBy(
   policy: TrustPolicy,
   { note, checkpoint }: { readonly note: Note; readonly checkpoint: ParsedCheckpoint },
-): Certified {
+): CertifiedLog {
   const { verdict, findings, cosignatures } = checkCheckpoint({ note, checkpoint }, policy)
   if (verdict !== 'valid') {
     const fault = findings.find((each) => each.verdict === verdict)
@@ -125,21 +125,21 @@ export function certifiedBy(
 }
 
 /** Returns the median of the cosigners' times, so that a single cosigner cannot make a view look fresh. */
-export function seenAtMs({ seenAt }: Certified): number {
+export function seenAtMs({ seenAt }: CertifiedLog): number {
   const times = [...seenAt.values()].sort((a, b) => b - a)
   return (times[times.length >> 1] ?? 0) * 1000
 }
 
 /** Returns true if a cosigner signed the smaller tree after the larger one. An honest node never does that. */
-function wentBack(tip: Certified, seen: Certified): boolean {
+function wentBack(tip: CertifiedLog, seen: CertifiedLog): boolean {
   if (seen.tree.size >= tip.tree.size) return false
   return [...seen.seenAt].some(([name, seconds]) => seconds > (tip.seenAt.get(name) ?? Infinity))
 }
 
 function contradiction(
   kind: ContradictionKind,
-  tip: Certified | null,
-  seen: Certified,
+  tip: CertifiedLog | null,
+  seen: CertifiedLog,
   why: string,
 ): CountersignError {
   const sizes = `${seen.tree.size} leaves that contradicts the known one of ${tip?.tree.size ?? 0n}`

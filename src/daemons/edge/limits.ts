@@ -27,14 +27,14 @@ export const edgeApiLimits = {
 } as const
 
 // Users do not meet the rest.
-export interface Pace {
+export interface EdgePace {
   readonly checkpointEveryMs: number
   /** The pause after a watch has ended or an answer was refused. */
   readonly followAgainMs: number
   readonly refusedForMs?: number
 }
 
-export const defaultPace: Pace = { checkpointEveryMs: 5_000, followAgainMs: 1_000 }
+export const defaultPace: EdgePace = { checkpointEveryMs: 5_000, followAgainMs: 1_000 }
 
 /** How many checkpoints without an activation are kept, so that a downstream edge can get proofs from them. */
 export const passingSizesMax = 256

@@ -6,7 +6,7 @@ import { everyMember, isAtOrBelow } from '../../core/approval/index.js'
 import { flagFoldersOf, hasVariants, publicFlagsFolder } from '../../domain/flags/index.js'
 import { isEmptyMapping, layoutPathsOver } from '../../domain/formats/settings/tree.js'
 import { publicFlagsIn, type Flags } from '../ofrep/index.js'
-import type { Replica } from './replica.js'
+import type { EdgeData } from './replica.js'
 
 interface Known {
   readonly version: string
@@ -16,28 +16,28 @@ interface Known {
 const whole = { limit: Number.MAX_SAFE_INTEGER }
 
 export class PublicFlags {
-  readonly #replica: Pick<Replica, 'view' | 'requireComplete'>
+  readonly #edgeData: Pick<EdgeData, 'view' | 'requireComplete'>
   readonly #onChange: (prefix: string) => void
   /** Anybody can make up a prefix, so only those with a public flag are kept. */
   readonly #known = new Map<string, Known>()
 
   /** `onChange` hears only of public flags, so that nobody learns when anything else changes. */
   constructor(
-    replica: Pick<Replica, 'view' | 'requireComplete'>,
+    edgeData: Pick<EdgeData, 'view' | 'requireComplete'>,
     onChange: (prefix: string) => void,
   ) {
-    this.#replica = replica
+    this.#edgeData = edgeData
     this.#onChange = onChange
   }
 
   /** A prefix that does not exist looks like one without public flags. Throws while the edge is not complete. */
   of(prefix: string): Flags {
-    this.#replica.requireComplete()
+    this.#edgeData.requireComplete()
     return this.refresh(prefix)
   }
 
   refresh(prefix: string): Flags {
-    const { view } = this.#replica
+    const { view } = this.#edgeData
     const known = this.#known.get(prefix)
     if (known === undefined && view.list(prefix + publicFlagsFolder, { limit: 1 }).length === 0)
       return noFlags
@@ -50,7 +50,7 @@ export class PublicFlags {
   }
 
   #read(prefix: string): Known['flags'] {
-    const { view } = this.#replica
+    const { view } = this.#edgeData
     const entries = [
       ...layoutPathsOver(prefix).flatMap((path) => view.get(path) ?? []),
       ...flagFoldersOf([prefix]).flatMap((folder) => view.list(folder, whole)),

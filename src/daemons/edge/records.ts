@@ -10,9 +10,9 @@ import { invariant } from '../../base/invariant.js'
 import { fromBase64, toBase64 } from '../../core/signing/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import type { EdgeRecord, EdgeStore } from '../../server/storage/index.js'
-import type { Certified } from './known-log.js'
-import type { StoredBatch } from './rollouts.js'
-import type { Restored, View } from './view.js'
+import type { CertifiedLog } from './known-log.js'
+import type { EdgeStoredBatch } from './rollouts.js'
+import type { RestoredView, EdgeView } from './view.js'
 
 export const keys = {
   batches: 'batch/',
@@ -38,7 +38,7 @@ export const keys = {
 
 const text = new TextEncoder()
 
-export function batchRecord(batch: StoredBatch, place: number): EdgeRecord {
+export function batchRecord(batch: EdgeStoredBatch, place: number): EdgeRecord {
   const { revision, changeId, delivery } = batch
   const folder = delivery === undefined ? keys.batches : keys.staged
   const key = `${folder}${digits(revision)}/${String(place).padStart(4, '0')}/${changeId}`
@@ -46,19 +46,19 @@ export function batchRecord(batch: StoredBatch, place: number): EdgeRecord {
 }
 
 /** Yields the stored batches in log order. */
-export async function* storedBatches(store: EdgeStore): AsyncGenerator<StoredBatch> {
+export async function* storedBatches(store: EdgeStore): AsyncGenerator<EdgeStoredBatch> {
   const staged = store.below(keys.staged)
   try {
     let step = await staged.next()
     for await (const [key, content] of store.below(keys.batches)) {
       const sameAsStep = `${keys.staged}${key.slice(keys.batches.length)}`
       for (; step.done !== true && step.value[0] < sameAsStep; step = await staged.next()) {
-        yield readJson(step.value[1]) as StoredBatch
+        yield readJson(step.value[1]) as EdgeStoredBatch
       }
-      yield readJson(content) as StoredBatch
+      yield readJson(content) as EdgeStoredBatch
     }
     for (; step.done !== true; step = await staged.next())
-      yield readJson(step.value[1]) as StoredBatch
+      yield readJson(step.value[1]) as EdgeStoredBatch
   } finally {
     await staged.return(undefined)
   }
@@ -66,7 +66,7 @@ export async function* storedBatches(store: EdgeStore): AsyncGenerator<StoredBat
 
 /** A change has one receipt at a time, which proves all of its batches. */
 export function receiptRecords(
-  { changeId, delivery }: StoredBatch,
+  { changeId, delivery }: EdgeStoredBatch,
   content: Uint8Array,
 ): readonly EdgeRecord[] {
   const key = keys.stagedReceipt(changeId)
@@ -127,11 +127,11 @@ export interface StoredCheckpoint {
   readonly seenAt: readonly (readonly [string, number])[]
 }
 
-export function storedCheckpoint({ tree, text: note, seenAt }: Certified): StoredCheckpoint {
+export function storedCheckpoint({ tree, text: note, seenAt }: CertifiedLog): StoredCheckpoint {
   return { size: String(tree.size), root: toBase64(tree.root), text: note, seenAt: [...seenAt] }
 }
 
-export function checkpointOf({ size, root, text: note, seenAt }: StoredCheckpoint): Certified {
+export function checkpointOf({ size, root, text: note, seenAt }: StoredCheckpoint): CertifiedLog {
   return {
     tree: { size: BigInt(size), root: hashIn(root) },
     text: note,
@@ -173,7 +173,7 @@ export function pathsIn(file: Receipt | RestoredStateProof): readonly Path[] {
 }
 
 /** Returns the id of the latest activated change, or an empty string if there is none. */
-export function latestChange({ latest }: View, restored: Restored | null): string {
+export function latestChange({ latest }: EdgeView, restored: RestoredView | null): string {
   if (restored === null || latest?.isRestore !== true) return latest?.changeId ?? ''
   return newestOf(restored.entries)
 }

@@ -41,8 +41,8 @@ import {
   certifiedCheckpoint,
   KnownLog,
   seenAtMs,
-  type Certified,
-  type Proofs,
+  type CertifiedLog,
+  type EdgeProofs,
 } from './known-log.js'
 import {
   batchRecord,
@@ -62,11 +62,11 @@ import {
   stepRecords,
   type StoredCheckpoint,
 } from './records.js'
-import { withDelivery, type StoredBatch } from './rollouts.js'
+import { withDelivery, type EdgeStoredBatch } from './rollouts.js'
 import { SkippedChanges } from './skipped.js'
-import { View, type Restored } from './view.js'
+import { EdgeView, type RestoredView } from './view.js'
 
-export interface ProvenBatch extends WatchBatch {
+export interface EdgeBatch extends WatchBatch {
   readonly receipt: Uint8Array
 }
 
@@ -80,12 +80,12 @@ export interface ProvenSnapshot {
 }
 
 /** A checkpoint that the view has caught up with, and the revision that the checkpoint covers. */
-export interface Confirmed {
-  readonly certified: Certified
+export interface ConfirmedByEdge {
+  readonly certified: CertifiedLog
   readonly revision: number
 }
 
-export interface ReplicaOptions {
+export interface EdgeDataOptions {
   readonly store: EdgeStore
   readonly genesis: Genesis
   readonly clusterId: string
@@ -109,34 +109,34 @@ interface Signers {
 }
 
 interface StoredState {
-  readonly view: View
+  readonly view: EdgeView
   readonly skipped: SkippedChanges
   readonly restore: string | null
   readonly log: KnownLog
   readonly signers: Signers
-  readonly confirmed: Confirmed | null
+  readonly confirmed: ConfirmedByEdge | null
 }
 
-export class Replica {
-  readonly view: View
+export class EdgeData {
+  readonly view: EdgeView
   readonly skipped: SkippedChanges
   readonly #trust: Trust
-  readonly #options: ReplicaOptions
+  readonly #options: EdgeDataOptions
   /** The name of the restore that began the view's epoch, or null in the first epoch. */
   #restore: string | null
   readonly #store: EdgeStore
   #log: KnownLog
   #signers: Signers
-  #confirmed: Confirmed | null
+  #confirmed: ConfirmedByEdge | null
   /** A certified checkpoint that the view has not caught up with yet. */
-  #next: Confirmed | null = null
+  #next: ConfirmedByEdge | null = null
   /** The revision up to which the upstream says it has sent everything. */
   #sentUpTo = 0
   /** Accepted tree sizes and their proofs that are not on disk yet, as when their activation was refused. */
   #unwritten: EdgeRecord[] = []
   #last: Promise<unknown> = Promise.resolve()
 
-  private constructor(options: ReplicaOptions, stored: StoredState) {
+  private constructor(options: EdgeDataOptions, stored: StoredState) {
     this.#options = options
     this.#store = options.store
     this.#trust = { ...options.trust, accepts: (restore) => this.accepts(restore) }
@@ -149,7 +149,7 @@ export class Replica {
   }
 
   /** Throws STORE_DAMAGED. */
-  static async read(options: ReplicaOptions): Promise<Replica> {
+  static async read(options: EdgeDataOptions): Promise<EdgeData> {
     const { store, genesis, clusterId, trust } = options
     const restore = await storedRestore(store, trust)
     const { view, restored, skipped } = await readView(options)
@@ -161,7 +161,7 @@ export class Replica {
     const founders = policyOfNodes(logOriginName(genesis, clusterId), genesis.nodes)
     const known = trust.kind === 'policy' ? trust.policy : founders
     const own = { ...trust, restores: restore === null ? [] : [restore] }
-    return new Replica(options, {
+    return new EdgeData(options, {
       view,
       skipped,
       restore,
@@ -174,7 +174,7 @@ export class Replica {
   /**
    * The latest confirmed checkpoint. It is null until the view is first complete, and nothing is served before that.
    */
-  get confirmed(): Confirmed | null {
+  get confirmed(): ConfirmedByEdge | null {
     return this.#confirmed
   }
 
@@ -231,13 +231,13 @@ export class Replica {
    * changes, or one could be told that it is up to date before it has the change. Throws like {@link KnownLog.take}.
    */
   activated(
-    batches: readonly ProvenBatch[],
-    proofs: Proofs,
+    batches: readonly EdgeBatch[],
+    proofs: EdgeProofs,
     notify: (news: readonly WatchBatch[]) => void,
   ): Promise<void> {
     return this.#enqueue(async () => {
       const records: EdgeRecord[] = []
-      const applied: StoredBatch[] = []
+      const applied: EdgeStoredBatch[] = []
       for (const [place, { receipt: bytes, ...given }] of batches.entries()) {
         // Yield to readers between verifying a large receipt and processing it.
         if (timeSlices.isSpent(bytes.length)) await timeSlices.next()
@@ -311,7 +311,7 @@ export class Replica {
    * Takes an upstream's latest checkpoint. `revision` is the revision that the view must reach to confirm it. Throws
    * like {@link certifiedCheckpoint} and {@link KnownLog.take}.
    */
-  checkpoint(note: Uint8Array, revision: number, proofs: Proofs): Promise<void> {
+  checkpoint(note: Uint8Array, revision: number, proofs: EdgeProofs): Promise<void> {
     return this.#enqueue(async () => {
       const certified = certifiedCheckpoint(this.#signers.policy, note)
       pushAll(this.#unwritten, stepRecords(await this.#log.take(certified, false, proofs)))
@@ -336,7 +336,7 @@ export class Replica {
   }
 
   /** A larger tree is always newer, whatever its time, because the nodes' clocks may have been ahead earlier. */
-  #isNewer(seen: Certified, { certified, revision }: Confirmed): boolean {
+  #isNewer(seen: CertifiedLog, { certified, revision }: ConfirmedByEdge): boolean {
     const isOfEndedLog = revision < epochStartIndex(this.view.revision)
     const isLarger = seen.tree.size > certified.tree.size
     return isOfEndedLog || isLarger || seenAtMs(seen) > seenAtMs(certified)
@@ -403,14 +403,14 @@ export async function readView({
   store,
   genesis,
   recheckMs,
-}: Pick<ReplicaOptions, 'store' | 'genesis' | 'recheckMs'>): Promise<{
-  readonly view: View
-  readonly restored: Restored | null
+}: Pick<EdgeDataOptions, 'store' | 'genesis' | 'recheckMs'>): Promise<{
+  readonly view: EdgeView
+  readonly restored: RestoredView | null
   readonly skipped: SkippedChanges
 }> {
-  const view = new View(genesisDocuments(genesis))
+  const view = new EdgeView(genesisDocuments(genesis))
   const stored = await store.get(keys.restored)
-  const restored = stored && (readJson(stored) as Restored)
+  const restored = stored && (readJson(stored) as RestoredView)
   if (restored !== null) view.restore(restored)
   await dropStagesOfOtherEpochs(store, view.revision)
   const skipped = new SkippedChanges(view, store, recheckMs)
@@ -450,7 +450,7 @@ async function storedRestore(store: EdgeStore, trust: Trust): Promise<string | n
   return restore.name
 }
 
-function readConfirmed(content: Uint8Array): Confirmed {
+function readConfirmed(content: Uint8Array): ConfirmedByEdge {
   const stored = readJson(content) as StoredCheckpoint & { readonly revision: number }
   return { certified: checkpointOf(stored), revision: stored.revision }
 }

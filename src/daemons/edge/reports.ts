@@ -1,4 +1,4 @@
-/** Takes the reports of an edge's units, and sends them upstream (docs/operating/edge.md#reports-through-an-edge). */
+/** Takes the reports of an edge's replicas, and sends them upstream (docs/operating/edge.md#reports-through-an-edge). */
 import type { Id } from '../../core/approval/index.js'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
@@ -17,9 +17,9 @@ export interface ReportsOptions extends Pick<CopyOptions, 'readAs' | 'wallMs'> {
 }
 
 export interface ReportsStatus {
-  /** The person in whose name the edge signs for units, or null without a key. */
+  /** The person in whose name the edge signs for replicas, or null without a key. */
   readonly as: Id | null
-  /** The number of units that it signs for. */
+  /** The number of replicas that it signs for. */
   readonly units: number
   /** The number of reports that it has refused since the start. */
   readonly refused: number
@@ -57,7 +57,7 @@ export class EdgeReports {
     })
     // A partial copy lacks keys and read rules, so it would refuse good reports for good.
     const get: PresentState['get'] = (...given) => {
-      copy.replica.requireComplete()
+      copy.edgeData.requireComplete()
       return present.get(...given)
     }
     this.intake = new ReportIntake({
@@ -82,7 +82,7 @@ export class EdgeReports {
     }, reportTickMs)
   }
 
-  /** Sends the last news first. A unit that has just left would otherwise be unknown, and hold rollouts. */
+  /** Sends the last news first. A replica that has just left would otherwise be unknown, and hold rollouts. */
   async stop(): Promise<void> {
     clearInterval(this.#timer)
     const limit = setTimeout(() => {
@@ -107,7 +107,7 @@ export class EdgeReports {
   #whyUnsigned(): CountersignError | null {
     const { readAs } = this.#options
     if (readAs === undefined) return unsigned('it has no key. Start it with --as')
-    if (this.#copy.replica.confirmed === null) return stillLoading()
+    if (this.#copy.edgeData.confirmed === null) return stillLoading()
     const { person, signer } = readAs
     if (activeOwnerOf(this.#present, signer.keyId) === person) return null
     return unsigned(`its key is not an active key of ${person}. Register it`)

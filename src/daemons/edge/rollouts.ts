@@ -1,18 +1,18 @@
 /**
  * Staged changes as an edge holds them. The upstream sends a batch for each step of a rollout: the activation, a later
- * stage, or a selection of units. The batch's receipt proves both the plan and the steps, so an upstream can hold a
+ * stage, or a selection of replicas. The batch's receipt proves both the plan and the steps, so an upstream can hold a
  * step back, but cannot invent one.
  */
 import type { Delivery } from '../../core/approval/index.js'
 import type { WatchBatch } from '../../server/node/ports/index.js'
 
-export interface StoredBatch extends WatchBatch {
+export interface EdgeStoredBatch extends WatchBatch {
   /** Set for each step of a rollout but the last: how far the rollout has got with this batch. */
   readonly delivery?: Delivery
 }
 
 /** Adds the delivery that the batch's receipt proves, without the steps that came after the batch. */
-export function withDelivery(batch: WatchBatch, proven: Delivery | undefined): StoredBatch {
+export function withDelivery(batch: WatchBatch, proven: Delivery | undefined): EdgeStoredBatch {
   // The rollback of a staged change has the same receipt, and reaches all readers at once.
   if (proven === undefined || batch.written[0]?.modRevision !== proven.moves[0]?.index) return batch
   const isDue = ({ index }: { readonly index: number }): boolean => index <= batch.revision
@@ -35,7 +35,7 @@ export function isEverywhere({ stages = [], moves }: Delivery): boolean {
  * change once.
  */
 export function deliveryAfter(
-  { revision: index, written, delivery }: StoredBatch,
+  { revision: index, written, delivery }: EdgeStoredBatch,
   before: Delivery | undefined,
 ): Delivery | undefined {
   const isLaterStep = written.some(({ modRevision }) => modRevision < index)

@@ -10,24 +10,24 @@ import type { Copy } from './copy.js'
 import { writesReaders } from './view.js'
 
 export class ServedReceipts {
-  readonly #copy: Pick<Copy, 'replica' | 'fetchReceipt'>
+  readonly #copy: Pick<Copy, 'edgeData' | 'fetchReceipt'>
   readonly #stop = new AbortController()
   #renewing: Promise<void> = Promise.resolve()
 
-  constructor(copy: Pick<Copy, 'replica' | 'fetchReceipt'>) {
+  constructor(copy: Pick<Copy, 'edgeData' | 'fetchReceipt'>) {
     this.#copy = copy
   }
 
   /** Returns null if the edge has no receipt. Rejects while it needs a new one, and no upstream answers. */
   async of(changeId: string): Promise<Uint8Array | null> {
-    const { replica, fetchReceipt } = this.#copy
-    const stored = await replica.receipt(changeId)
-    const { redacted } = replica.view.filterFor(null)
+    const { edgeData, fetchReceipt } = this.#copy
+    const stored = await edgeData.receipt(changeId)
+    const { redacted } = edgeData.view.filterFor(null)
     if (stored === null || redacted.size === 0 || redacted.has(changeId)) return stored
     if (!redacted.has(lastChangeIn(stored) ?? '')) return stored
     try {
       const renewed = await fetchReceipt(changeId, this.#stop.signal)
-      await replica.replaceReceipt(changeId, stored, renewed)
+      await edgeData.replaceReceipt(changeId, stored, renewed)
       return renewed
     } catch (thrown) {
       if (errorTable[CountersignError.from(thrown).code].retryable) throw thrown
@@ -38,7 +38,7 @@ export class ServedReceipts {
 
   /** Renews the receipts of the current values at once, because a service may need them while the nodes are down. */
   activated(batches: readonly WatchBatch[]): void {
-    const { view, confirmed } = this.#copy.replica
+    const { view, confirmed } = this.#copy.edgeData
     if (
       confirmed === null ||
       !batches.some(writesReaders) ||

@@ -7,25 +7,25 @@ import type { WatchBatch } from '../../server/node/ports/index.js'
 import type { Viewer } from '../../domain/queries/index.js'
 import type { EdgeStore } from '../../server/storage/index.js'
 import { jsonRecord, keys, readJson } from './records.js'
-import type { StoredBatch } from './rollouts.js'
-import type { View } from './view.js'
+import type { EdgeStoredBatch } from './rollouts.js'
+import type { EdgeView } from './view.js'
 
 export class SkippedChanges {
   readonly skips: Skips
-  readonly #view: View
+  readonly #view: EdgeView
   readonly #store: EdgeStore
   /** Watchers hear of a skip only with the next proven change. Its revision is unproven, and must not move them. */
   #ahead: readonly Skip[] = []
   #index: { readonly of: readonly Skip[]; readonly paths: Map<string, Path[]> } | undefined
 
-  constructor(view: View, store: EdgeStore, recheckMs?: number) {
+  constructor(view: EdgeView, store: EdgeStore, recheckMs?: number) {
     this.#view = view
     this.#store = store
     this.skips = new Skips({ recheckMs, store: (skip, isKept) => this.#keep(skip, isKept) })
   }
 
   /** Applies the stored batches to the view, with the stored skips in their places between them. */
-  async replay(batches: AsyncIterable<StoredBatch>): Promise<void> {
+  async replay(batches: AsyncIterable<EdgeStoredBatch>): Promise<void> {
     const stored: Skip[] = []
     for await (const [, content] of this.#store.below(keys.skipped)) {
       const skip = readJson(content) as Skip
@@ -60,7 +60,7 @@ export class SkippedChanges {
   }
 
   /** Applies a proven batch to the view. A staged write replaces a skipped one only when it has reached all readers. */
-  apply(batch: StoredBatch): WatchBatch {
+  apply(batch: EdgeStoredBatch): WatchBatch {
     if (this.skips.has(batch)) this.#view.dropNotice(batch)
     const news = this.#view.apply(batch)
     this.skips.written(

@@ -16,7 +16,7 @@ import { clocksDifferMs } from '../../client/api/in-browser.js'
 import type { WatchBatch } from '../../server/node/ports/index.js'
 import { verifyStrict } from '../../core/signing/index.js'
 import { receiptIn } from './records.js'
-import type { View } from './view.js'
+import type { EdgeView } from './view.js'
 
 /** Returns the restore document in a verified proof of restored values, or null for the receipt of a change. */
 export function restoreIn(proof: Uint8Array | null | undefined): RestoreDocument | null {
@@ -67,7 +67,7 @@ export function switchOf(
  * Returns true if a restore starts after the view's epoch and is signed by enough keys that are current in the view.
  */
 export function isSignedByCurrentKeys(
-  view: View,
+  view: EdgeView,
   { genesis, clusterId }: { readonly genesis: Genesis; readonly clusterId: string },
   { signed, body }: RestoreDocument,
 ): boolean {
@@ -91,7 +91,7 @@ export function isSignedByCurrentKeys(
   return checked.kind === 'ok'
 }
 
-function governedIn(view: View): Governed {
+function governedIn(view: EdgeView): Governed {
   const tables: Parameters<typeof wrapTables>[0] = {
     person: new Map(),
     key: new Map(),

@@ -52,7 +52,7 @@ export class UnreadablePaths {
     const key = `${person ?? ''} ${prefix}`
     let answer = this.#answers.get(key)
     if (answer === undefined) {
-      const { sees } = this.#copy.replica.view.filterFor(person)
+      const { sees } = this.#copy.edgeData.view.filterFor(person)
       answer =
         !this.#ownFilter().mayWatch(prefix) ||
         [...this.#revisions.keys()].some((path) => covers(prefix, path) && sees(path))
@@ -67,14 +67,14 @@ export class UnreadablePaths {
   }
 
   #ownFilter(): ReadFilter {
-    const { view } = this.#copy.replica
+    const { view } = this.#copy.edgeData
     const person = this.#options.readAs?.person
     return view.filterFor(person !== undefined && isActivePerson(view, person) ? person : null)
   }
 
   #update(known: readonly (readonly [Path, Revision])[]): void {
-    const { replica, store, follower } = this.#copy
-    const { view, confirmed } = replica
+    const { edgeData, store, follower } = this.#copy
+    const { view, confirmed } = edgeData
     const { listener, failed } = this.#options
     // A new edge passes through restrictions that have long been lifted.
     if (confirmed === null) return

@@ -18,14 +18,14 @@ import {
 } from '../../core/approval/index.js'
 import { partitionPoint } from '../../base/binary-search.js'
 import { minOf } from '../../base/lists.js'
-import { covers, rangeOf, type Reads } from '../../base/prefixes.js'
+import { covers, rangeOf, type ReadPrefixes } from '../../base/prefixes.js'
 import {
   isFor,
   Touches,
   progressOf,
   filterOf,
   type ReadFilter,
-  type Audience,
+  type WatchAudience,
   type EntryRollout,
   type EntryView,
   type HistoryView,
@@ -35,12 +35,12 @@ import { SortedList, type WrittenPath } from '../../core/state-machine/index.js'
 import type { WatchBatch } from '../../server/node/ports/index.js'
 import { prefixesOf } from '../../server/node/engine/watch-hub.js'
 import { canonicalText, type Json } from '../../core/signing/index.js'
-import { deliveryAfter, isEverywhere, type StoredBatch } from './rollouts.js'
+import { deliveryAfter, isEverywhere, type EdgeStoredBatch } from './rollouts.js'
 
 const genesisRevision = 1
 
 /** The state with which a restored cluster starts. */
-export interface Restored {
+export interface RestoredView {
   readonly revision: number
   readonly at: number
   /** All values at that revision. */
@@ -67,7 +67,7 @@ interface KeptBatch extends WatchBatch {
 export const writesReaders = ({ written }: WatchBatch): boolean =>
   written.some(({ path }) => path.startsWith('/sys/readers/'))
 
-export class View {
+export class EdgeView {
   /** The recently written paths. A restore replaces this object, because it may change every path. */
   touches = new Touches()
   /** The last write of each path, whether or not it has reached all readers. */
@@ -123,7 +123,7 @@ export class View {
    * Applies an activation and returns the part that took effect. An upstream may have withheld it until after later
    * ones, and then only paths that those have not written are applied.
    */
-  apply(stored: StoredBatch): KeptBatch {
+  apply(stored: EdgeStoredBatch): KeptBatch {
     const { revision, at, changeId } = stored
     const ofChange = this.#byChange.get(changeId) ?? []
     const reaches = deliveryAfter(stored, ofChange.at(-1)?.reaches)
@@ -139,7 +139,7 @@ export class View {
   }
 
   /** Returns the entries of a restored cluster, with the paths of this view that they lack. */
-  restoredWith(entries: readonly EntryView[]): Pick<Restored, 'entries' | 'gone'> {
+  restoredWith(entries: readonly EntryView[]): Pick<RestoredView, 'entries' | 'gone'> {
     const standing = new Set(entries.map(({ path }) => path))
     const known = new Set([...this.#writtenAt.keys(), ...this.#entries.keys()])
     return { entries, gone: [...known].filter((path) => !standing.has(path)) }
@@ -149,7 +149,7 @@ export class View {
    * Replaces the view and returns the values that changed. Readers that resume get everything as one activation at the
    * restore's revision, because they may hold newer values that the restore has lost.
    */
-  restore({ revision, at, entries, gone, told }: Restored): WatchBatch {
+  restore({ revision, at, entries, gone, told }: RestoredView): WatchBatch {
     const before = new Map(this.#entries)
     const place = { modRevision: revision, previousModRevision: 0 }
     const written: readonly WrittenPath[] = [
@@ -338,8 +338,8 @@ export class View {
   /** Yields the batches after a revision, one revision per step. The view may change between steps. */
   *catchUp(
     after: number,
-    reads: Reads,
-    audience?: Audience,
+    reads: ReadPrefixes,
+    audience?: WatchAudience,
     { withNotices = false } = {},
   ): Generator<readonly WatchBatch[], void, undefined> {
     const prefixes = [reads].flat()

@@ -4,7 +4,7 @@ import type { OpenedValues } from '../../client/api/secrets/secret-opener.js'
 import { variablesOf } from '../../domain/formats/settings/deliver.js'
 import { joinedTreeOf } from '../../domain/formats/settings/several-prefixes.js'
 
-export interface ClosedSecret {
+export interface UnopenedSecret {
   readonly path: string
   readonly variable: string
 }
@@ -13,7 +13,7 @@ export interface ClosedSecret {
 export function withoutClosedSecrets(
   prefixes: readonly string[],
   { values, secrets }: OpenedValues,
-  leftOut: (secret: ClosedSecret) => void,
+  leftOut: (secret: UnopenedSecret) => void,
 ): OpenedValues['values'] {
   const settingOf = (path: string): string => listOfPart(path) ?? path
   const closed = new Set(

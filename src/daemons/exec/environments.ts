@@ -2,11 +2,11 @@
 import { badInput } from '../../base/failures.js'
 import { SecretOpener, type OpenedValues } from '../../client/api/secrets/secret-opener.js'
 import { isUnset } from '../../client/replica/index.js'
-import { deliver, type Environment } from '../../domain/formats/settings/deliver.js'
+import { deliver, type EnvironmentVariables } from '../../domain/formats/settings/deliver.js'
 import type { Json } from '../../core/signing/index.js'
-import { withoutClosedSecrets, type ClosedSecret } from './closed-secrets.js'
+import { withoutClosedSecrets, type UnopenedSecret } from './closed-secrets.js'
 
-export type { Environment }
+export type { EnvironmentVariables }
 type Values = readonly (readonly [path: string, value: Json])[]
 
 export interface EnvironmentOptions {
@@ -25,16 +25,16 @@ export interface EnvironmentOptions {
   /** What an error suggests if there is no identity. */
   readonly identityOption?: string
   /** If set, a secret that does not open is left to the inherited environment, and named here. */
-  readonly leftOut?: ((secret: ClosedSecret) => void) | undefined
+  readonly leftOut?: ((secret: UnopenedSecret) => void) | undefined
   /** What tells the program of its local port, if it has one. No setting replaces these. */
   readonly portVariables?: Readonly<Record<string, string>> | undefined
 }
 
-export class Environments {
+export class ProgramEnvironments {
   readonly #options: EnvironmentOptions
   readonly #opener: SecretOpener
   /** The same values are asked for when they are checked, when they are used, and at each change of health. */
-  #latest: { readonly values: Values; readonly environment: Environment } | undefined
+  #latest: { readonly values: Values; readonly environment: EnvironmentVariables } | undefined
 
   constructor(options: EnvironmentOptions) {
     const { identity, service, identityOption = '--identity <file>' } = options
@@ -48,7 +48,7 @@ export class Environments {
   }
 
   /** Throws INPUT_INVALID or CANNOT_OPEN if the program cannot or must not get these values. */
-  async of(values: Values): Promise<Environment> {
+  async of(values: Values): Promise<EnvironmentVariables> {
     if (this.#latest === undefined || !areIdentical(this.#latest.values, values)) {
       this.#latest = { values, environment: await this.#make(values) }
     }
@@ -67,7 +67,7 @@ export class Environments {
     return { ...opened, values: new Map([...others, ...own]) }
   }
 
-  async #make(values: Values): Promise<Environment> {
+  async #make(values: Values): Promise<EnvironmentVariables> {
     const { prefix, shared = [], allowed, command, systemBytesMax, leftOut } = this.#options
     const { portVariables } = this.#options
     const prefixes = [prefix, ...shared]
@@ -100,6 +100,6 @@ function areIdentical(a: Values, b: Values): boolean {
   return a.length === b.length && a.every((one, at) => one[0] === b[at]?.[0] && one[1] === b[at][1])
 }
 
-export function isSameEnvironment(a: Environment, b: Environment): boolean {
+export function isSameEnvironment(a: EnvironmentVariables, b: EnvironmentVariables): boolean {
   return a.size === b.size && [...a].every(([name, text]) => b.get(name) === text)
 }

@@ -3,24 +3,24 @@
  * to select the first replica. What the nodes answer here can only delay the start, and not for long.
  */
 import { isLayoutPath } from '../../core/approval/index.js'
-import type { UnitSource } from '../../client/library/open-config.js'
+import type { ReplicaSource } from '../../client/library/open-config.js'
 
 /** Time for staged new values to reach a first start. Exceeded: it starts without them. See docs/reference/limits.md#exec. */
 export const selectionWaitMsMax = 15_000
 
-/** True if the unit lacks a value for which a stage may be about to select it. */
+/** True if the replica lacks a value for which a stage may be about to select it. */
 export async function expectsMoreValues(
-  unit: Pick<UnitSource, 'latestEntries' | 'adoptions'>,
+  replica: Pick<ReplicaSource, 'latestEntries' | 'adoptions'>,
   present: ReadonlyMap<string, unknown>,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const entries = (await unit.latestEntries(signal)).filter(({ path }) => !isLayoutPath(path))
+  const entries = (await replica.latestEntries(signal)).filter(({ path }) => !isLayoutPath(path))
   const lacked = new Set(
     entries.flatMap(({ path, rollout }) => (present.has(path) ? [] : (rollout?.changeId ?? []))),
   )
   if (lacked.size === 0) return false
-  // A further replica of a running service does not wait for a stage that has its units.
-  return (await unit.adoptions(signal, [...lacked])).some(
+  // A further replica of a running service does not wait for a stage that has its replicas.
+  return (await replica.adoptions(signal, [...lacked])).some(
     ({ changeId, waitsFor, applied, failed }) =>
       lacked.has(changeId) && waitsFor !== undefined && applied + failed === 0,
   )

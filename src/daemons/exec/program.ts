@@ -5,15 +5,15 @@ import { systemCodeOf } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { maxOf } from '../../base/lists.js'
 import { startBytesOf } from '../../domain/formats/settings/deliver.js'
-import { exactCommand, type Command } from '../exact-command.js'
+import { exactCommand, type ExactCommand } from '../exact-command.js'
 import type { Bystanders } from './bystanders.js'
-import type { Environment } from './environments.js'
+import type { EnvironmentVariables } from './environments.js'
 import type { ProcessTree } from './process-tree.js'
 import { readProc } from './processes.js'
 
-export type Ending = { readonly code: number } | { readonly signal: NodeJS.Signals }
+export type ProgramEnding = { readonly code: number } | { readonly signal: NodeJS.Signals }
 
-export interface Launch {
+export interface ProgramLaunch {
   readonly command: readonly string[]
   readonly workingDirectory: string
   /** The descriptors from 3 up that the program inherits, and the signals that it ignores from its start. */
@@ -25,17 +25,17 @@ export interface Launch {
   readonly note: (line: string) => void
 }
 
-export class Program {
-  readonly ended: Promise<Ending>
+export class ChildProgram {
+  readonly ended: Promise<ProgramEnding>
   readonly #child: ChildProcess
-  readonly #launch: Launch
+  readonly #launch: ProgramLaunch
   /** The processes that have got SIGTERM. Many take a second one as the order to skip their graceful shutdown. */
   readonly #asked = new Set<number>()
   #passed: Promise<unknown> = Promise.resolve()
   /** True from our own SIGTERM until the first that comes from outside, for which it stands. */
   #isStopping = false
 
-  private constructor(child: ChildProcess, launch: Launch) {
+  private constructor(child: ChildProcess, launch: ProgramLaunch) {
     this.#launch = launch
     this.#child = child
     this.ended = new Promise((resolve) => {
@@ -48,7 +48,10 @@ export class Program {
   }
 
   /** Throws INPUT_INVALID. */
-  static async start(launch: Launch, environment: Environment): Promise<Program> {
+  static async start(
+    launch: ProgramLaunch,
+    environment: EnvironmentVariables,
+  ): Promise<ChildProgram> {
     const { workingDirectory: cwd, descriptors, tree, command } = launch
     const variables = { ...Object.fromEntries(environment), ...tree.variables }
     const { words, variables: env } = exactCommand(
@@ -60,7 +63,7 @@ export class Program {
       one <= 2 || descriptors.includes(one) ? one : 'ignore',
     )
     try {
-      const program = new Program(spawn(name, parameters, { cwd, env, stdio }), launch)
+      const program = new ChildProgram(spawn(name, parameters, { cwd, env, stdio }), launch)
       await once(program.#child, 'spawn')
       return program
     } catch (thrown) {
@@ -92,7 +95,7 @@ export class Program {
   }
 
   /** Ends the program, if it still runs, and all that it has started. */
-  async stop(): Promise<Ending> {
+  async stop(): Promise<ProgramEnding> {
     const { tree, stopMs, note } = this.#launch
     this.#isStopping = true
     await this.#passed
@@ -111,20 +114,24 @@ const spareBytes = 4096
 
 /** Linux gives variables and arguments a quarter of the stack's limit, between 128 KiB and 6 MiB. See execve(2). */
 export function findStartBytesMax(
-  words: Command['words'],
-  variables: Command['variables'],
+  words: ExactCommand['words'],
+  variables: ExactCommand['variables'],
 ): number | undefined {
   // eslint-disable-next-line local/no-sentence-matching -- Linux wrote it.
   const [, stack] = /^Max stack size\s+(\w+)/m.exec(readProc('self/limits')) ?? []
   if (stack === undefined) return undefined
   const quarter = stack === 'unlimited' ? Infinity : Math.floor(Number(stack) / 4)
-  const sizeOf = (one: Command): number => startBytesOf(one.words, Object.entries(one.variables))
+  const sizeOf = (one: ExactCommand): number =>
+    startBytesOf(one.words, Object.entries(one.variables))
   const ofShell = sizeOf(exactCommand({ words, variables })) - sizeOf({ words, variables })
   return Math.max(128 * 1024, Math.min(quarter, 6 * 1024 * 1024)) - ofShell - spareBytes
 }
 
 /** What Node cannot set for a child is set by a shell, which then becomes the program. */
-function stepsFor({ ignored }: Launch, environment: Environment): readonly string[] {
+function stepsFor(
+  { ignored }: ProgramLaunch,
+  environment: EnvironmentVariables,
+): readonly string[] {
   // systemd names the process for which its sockets and its watchdog are meant.
   const ids = ['LISTEN_PID', 'WATCHDOG_PID'].filter(
     (name) => environment.get(name) === String(process.pid),

@@ -1,17 +1,17 @@
-/** Runs a program with the values that its unit has verified and chosen. */
+/** Runs a program with the values that its replica has verified and chosen. */
 import { definedFields } from '../../base/defined-fields.js'
 import { failure } from '../../base/failures.js'
 import { applyV8Settings } from '../../base/v8-settings.js'
 import { workDone } from '../../base/work-done.js'
-import { openUnit, type UnitOptions } from '../../client/library/open-config.js'
+import { openReplica, type ReplicaOptions } from '../../client/library/open-config.js'
 import { freshText, isOutage } from '../../client/api/follow/index.js'
 import { flagFoldersOf } from '../../domain/flags/index.js'
 import type { LocalPort } from '../local-port/index.js'
 import { newToken, variablesOfPort, type ServeAddress } from '../serve-address.js'
 import { Bystanders } from './bystanders.js'
-import { Environments, type EnvironmentOptions } from './environments.js'
+import { ProgramEnvironments, type EnvironmentOptions } from './environments.js'
 import { ProcessTree } from './process-tree.js'
-import { findStartBytesMax, type Ending } from './program.js'
+import { findStartBytesMax, type ProgramEnding } from './program.js'
 import { asksToEnd, findIgnoredSignals } from './signals.js'
 import { Supervisor, type SupervisorOptions } from './supervisor.js'
 import { refuseOutdatedPrefixes } from './moved-values.js'
@@ -25,7 +25,7 @@ export interface RunOptions
     Omit<SupervisorOptions, 'prefixes' | 'tree' | 'bystanders' | 'ignored' | 'reportsAs' | 'port'> {
   /** Where the program gets its local port. */
   readonly serveAt?: ServeAddress | undefined
-  readonly reading: Omit<UnitOptions, 'prefix' | 'identity'>
+  readonly reading: Omit<ReplicaOptions, 'prefix' | 'identity'>
   /** True if the prefixes that it follows are only the last known ones. */
   readonly isUnconfirmed?: boolean
   /** The sets of prefixes that it followed before. */
@@ -33,7 +33,7 @@ export interface RunOptions
 }
 
 /** Resolves when the program has ended and the cluster has been told. */
-export async function runProgram(options: RunOptions): Promise<Ending> {
+export async function runProgram(options: RunOptions): Promise<ProgramEnding> {
   const { serveAt, prefix, shared = [], problem: unexpected } = options
   if (serveAt === undefined) return supervise(options, undefined)
   // Without a port, exec does not pay for a server.
@@ -44,7 +44,7 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
   return supervise({ ...options, portVariables }, port).finally(() => port.close())
 }
 
-async function supervise(options: RunOptions, port: LocalPort | undefined): Promise<Ending> {
+async function supervise(options: RunOptions, port: LocalPort | undefined): Promise<ProgramEnding> {
   const { reading, prefix, shared = [], follows, onChange, isJob, note } = options
   const prefixes = [prefix, ...shared]
   const isUnconfirmed = follows !== undefined && options.isUnconfirmed === true
@@ -55,7 +55,7 @@ async function supervise(options: RunOptions, port: LocalPort | undefined): Prom
   }
   const ignored = findIgnoredSignals(options.inherited).filter((signal) => signal !== onChange)
   for (const signal of ignored) process.on(signal, () => undefined)
-  const environments = new Environments({
+  const environments = new ProgramEnvironments({
     ...options,
     service: reading.service,
     systemBytesMax: findStartBytesMax(options.command, options.inherited),
@@ -69,7 +69,7 @@ async function supervise(options: RunOptions, port: LocalPort | undefined): Prom
     port !== undefined
   workDone('loading of exec')
   const restoreV8Settings = applyV8Settings('reader')
-  const source = await openUnit(
+  const source = await openReplica(
     { ...reading, prefix: prefixes, ...definedFields({ identity: options.identity }) },
     {
       listener: {

@@ -1,4 +1,4 @@
-/** The process under `exec`, as the program of its unit: starts it, restarts it, and says how it does. */
+/** The process under `exec`, as the program of its replica: starts it, restarts it, and says how it does. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { RequestCounts } from '../../core/approval/index.js'
 import type { HostPort } from '../../base/address.js'
@@ -7,23 +7,27 @@ import { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { asksToStop, forwardedSignals, onSignals } from '../../base/process-signals.js'
 import { workDone } from '../../base/work-done.js'
-import type { UnitSource } from '../../client/library/open-config.js'
+import type { ReplicaSource } from '../../client/library/open-config.js'
 import {
   isUnset,
   refusalBy,
   type DatedProblem,
-  type Fault,
-  type Health as UnitHealth,
+  type ValueFault,
+  type ProgramHealth as UnitHealth,
   type Program as UnitProgram,
-  type Step,
+  type ProgramStep,
   type Values,
 } from '../../client/replica/index.js'
-import { askHealth, Health, type HealthCheck } from '../health.js'
+import { askHealth, DaemonHealth, type HealthCheck } from '../health.js'
 import type { LocalPort } from '../local-port/index.js'
 import { ProgramRequests, type MetricsSource } from '../scrape/index.js'
-import { isSameEnvironment, type Environment, type Environments } from './environments.js'
+import {
+  isSameEnvironment,
+  type EnvironmentVariables,
+  type ProgramEnvironments,
+} from './environments.js'
 import { expectsMoreValues, selectionWaitMsMax } from './first-start.js'
-import { Program, type Ending, type Launch } from './program.js'
+import { ChildProgram, type ProgramEnding, type ProgramLaunch } from './program.js'
 import { drainMs, serveReadiness } from './readiness.js'
 import { asksToEnd, isExitCodeOfStop, usualGraceMs } from './signals.js'
 import { refuseMovedValues } from './moved-values.js'
@@ -34,7 +38,7 @@ const askAgainMs = 500
 /** Without turns, restarts are spread over the time of this many starts. */
 const startsSpread = 8
 
-export interface SupervisorOptions extends Launch {
+export interface SupervisorOptions extends ProgramLaunch {
   readonly prefixes: readonly string[]
   /** The service, if the prefixes are those of its record and not of the command line. */
   readonly follows?: string | undefined
@@ -51,14 +55,14 @@ export interface SupervisorOptions extends Launch {
   readonly isJob: boolean
   /** True with `--once`. A developer's run starts as its service would, also if a change is held back. */
   readonly needsCurrentValues: boolean
-  /** The unit's name, if it reports. */
+  /** The replica's name, if it reports. */
   readonly reportsAs: string | undefined
   readonly problem: (error: CountersignError) => void
 }
 
 interface Run {
-  readonly program: Program
-  readonly environment: Environment
+  readonly program: ChildProgram
+  readonly environment: EnvironmentVariables
   readonly beganMs: number
   /** How long the program had run that this one replaces, or 0. */
   readonly formerMs: number
@@ -69,21 +73,21 @@ interface Run {
   revision: number
   state: 'starting' | 'healthy' | 'failing'
   /** The latest environment of which a signal has told it. */
-  told: Environment
+  told: EnvironmentVariables
   /** The latest signal from outside, and until when the program's end counts as its answer. */
   signalled?: { readonly signal: NodeJS.Signals; readonly untilMs: number }
-  ending?: Ending
+  ending?: ProgramEnding
   /** True if it is to be restarted, whatever its next values are. */
   isSpent?: boolean
 }
 
-function hasStoppedAtSignal({ signalled }: Run, ending: Ending): boolean {
+function hasStoppedAtSignal({ signalled }: Run, ending: ProgramEnding): boolean {
   if (signalled === undefined || performance.now() > signalled.untilMs) return false
   return 'code' in ending && isExitCodeOfStop(ending.code, signalled.signal)
 }
 
 /** A worker may end with 0 now and then. It has failed if a change makes it end sooner. */
-function isOrdinaryEnd(run: Run, ending: Ending): boolean {
+function isOrdinaryEnd(run: Run, ending: ProgramEnding): boolean {
   return 'code' in ending && ending.code === 0 && performance.now() - run.beganMs >= run.formerMs
 }
 
@@ -92,12 +96,12 @@ const emptyAdvice = (prefix: string): string =>
 
 export class Supervisor implements UnitProgram {
   readonly #options: SupervisorOptions
-  readonly #source: UnitSource
-  readonly #environments: Environments
+  readonly #source: ReplicaSource
+  readonly #environments: ProgramEnvironments
   #run: Run | undefined
   /** How the program before this one ended, and how long it had run. */
-  #former: { readonly ending: Ending; readonly ranMs: number } | undefined
-  readonly #health: Health
+  #former: { readonly ending: ProgramEnding; readonly ranMs: number } | undefined
+  readonly #health: DaemonHealth
   readonly #requests: ProgramRequests | undefined
   /** Set while it stops the program, or waits before the first start. */
   #busy: Promise<void> | undefined
@@ -114,15 +118,19 @@ export class Supervisor implements UnitProgram {
   readonly #sent = new Set<NodeJS.Signals>()
   #wake: () => void = () => undefined
 
-  constructor(options: SupervisorOptions, source: UnitSource, environments: Environments) {
+  constructor(
+    options: SupervisorOptions,
+    source: ReplicaSource,
+    environments: ProgramEnvironments,
+  ) {
     this.#options = options
     this.#source = source
     this.#environments = environments
-    this.#health = new Health(options.startMs)
+    this.#health = new DaemonHealth(options.startMs)
     this.#requests = source.reporter && new ProgramRequests({ ...options, warn: options.note })
   }
 
-  async run(): Promise<Ending> {
+  async run(): Promise<ProgramEnding> {
     const { readyAt, isJob, problem } = this.#options
     const stopListening = onSignals(forwardedSignals, (signal) => {
       this.#hear(signal)
@@ -167,7 +175,7 @@ export class Supervisor implements UnitProgram {
     }
   }
 
-  async check(values: Values): Promise<Fault | null> {
+  async check(values: Values): Promise<ValueFault | null> {
     const { prefixes, follows: service } = this.#options
     const { client, unit } = this.#source
     const { running } = unit.record
@@ -190,7 +198,7 @@ export class Supervisor implements UnitProgram {
     return environment === undefined || !isSameEnvironment(environment, run.environment)
   }
 
-  async apply({ values, reason, outdated }: Step): Promise<'taken' | 'later'> {
+  async apply({ values, reason, outdated }: ProgramStep): Promise<'taken' | 'later'> {
     const { onChange, reportsAs, isJob, needsCurrentValues, note, port } = this.#options
     const { revision } = values
     const environment = isUnset(values) ? undefined : await this.#environments.of(values.plain())
@@ -359,7 +367,7 @@ export class Supervisor implements UnitProgram {
   }
 
   /** The next values are first ones again. */
-  #stopForGood(reason: Step['reason']): 'taken' | 'later' {
+  #stopForGood(reason: ProgramStep['reason']): 'taken' | 'later' {
     if (this.#run !== undefined) {
       const how = reason === 'rollback' ? 'were rolled back' : 'have ended'
       this.warn(`Its first values ${how}. Stopping the program.`)
@@ -372,13 +380,15 @@ export class Supervisor implements UnitProgram {
     return 'taken'
   }
 
-  async #start(revision: number, environment: Environment): Promise<'taken' | 'later'> {
+  async #start(revision: number, environment: EnvironmentVariables): Promise<'taken' | 'later'> {
     this.#sent.clear()
-    const program = await Program.start(this.#options, environment).catch((thrown: unknown) => {
-      this.#fatal = CountersignError.from(thrown)
-      if (this.#former !== undefined) this.#report(revision, this.#fatal.message)
-      this.#wake()
-    })
+    const program = await ChildProgram.start(this.#options, environment).catch(
+      (thrown: unknown) => {
+        this.#fatal = CountersignError.from(thrown)
+        if (this.#former !== undefined) this.#report(revision, this.#fatal.message)
+        this.#wake()
+      },
+    )
     if (program === undefined) return 'later'
     const run: Run = {
       program,
@@ -441,7 +451,7 @@ export class Supervisor implements UnitProgram {
   }
 
   /** Returns why the program has ended. */
-  async #reportEnding(run: Run, ending: Ending): Promise<'asked' | 'done' | 'crash'> {
+  async #reportEnding(run: Run, ending: ProgramEnding): Promise<'asked' | 'done' | 'crash'> {
     this.#source.unit.suspend()
     // A short command would spend much of its time in this wait, and it leaves in either case.
     const isShort = run.state === 'starting' && isOrdinaryEnd(run, ending)

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { CountersignError } from '../../base/errors.js'
-import { faultOf, type Fault, type Values } from '../../client/replica/index.js'
+import { faultOf, type ValueFault, type Values } from '../../client/replica/index.js'
 import { refuseExposure } from './exposure.js'
 import type { InstallerOptions } from './installer.js'
 import { readingOf } from './layouts-above.js'
@@ -34,9 +34,9 @@ export class FileCheck {
     this.#hasObjected = false
   }
 
-  async faultIn(values: Values): Promise<Fault | null> {
+  async faultIn(values: Values): Promise<ValueFault | null> {
     const { plan, memory, isOnce, key } = this.#options
-    const blame = (error: CountersignError): Fault =>
+    const blame = (error: CountersignError): ValueFault =>
       faultOf(error, error, plan.prefix, readingOf(plan).reads)
     try {
       const opened = await openValues(plan, configurationOf(values))
@@ -51,7 +51,7 @@ export class FileCheck {
       const objection = await this.#validator?.objectTo(files, opened.values)
       if (!objection) return null
       const { error, text, kind, isTrouble } = objection
-      // The later objections are to values that the unit only tries in its search.
+      // The later objections are to values that the replica only tries in its search.
       if (!this.#hasObjected) this.warnOnce(text)
       this.#hasObjected = true
       return { ...blame(error), kind, ...(isTrouble && { paths: [] }) }
@@ -69,7 +69,7 @@ export class FileCheck {
   }
 
   /** If a tag would spoil a value that the service already runs, the template is at fault, and no older value may stand in. */
-  #refusesRunningValue({ error, paths }: Fault, values: Values): boolean {
+  #refusesRunningValue({ error, paths }: ValueFault, values: Values): boolean {
     if (error.code !== 'VALUES_REFUSED') return false
     const running = this.#options.memory.configuration?.values
     return paths.some(

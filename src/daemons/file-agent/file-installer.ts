@@ -1,10 +1,10 @@
-/** The service of a file agent, as the program of its unit: checks files, installs them, and probes the service. */
+/** The service of a file agent, as the program of its replica: checks files, installs them, and probes the service. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { limits, type RequestCounts } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { steadyNow } from '../../base/steady-time.js'
-import { prefixesIn, type Range } from '../../base/prefixes.js'
+import { prefixesIn, type PathRange } from '../../base/prefixes.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import { textsIn } from '../../domain/formats/settings/deliver.js'
 import {
@@ -12,20 +12,20 @@ import {
   isUnset,
   replicasOf,
   retryMs,
-  Unit,
+  Replica,
   waitingText,
   forgetCutOffs,
   withReplicas,
   wasTried,
-  type Fault,
+  type ValueFault,
   type FirstValues,
-  type Health,
+  type ProgramHealth,
   type Ledger,
   type Program,
   type Rejection,
   type Reporter,
-  type Snapshot,
-  type Step,
+  type MirrorSnapshot,
+  type ProgramStep,
   type Values,
 } from '../../client/replica/index.js'
 import { askHealth } from '../health.js'
@@ -37,7 +37,7 @@ import { LoadProof } from './load-proof.js'
 import { markPlan } from './mark-plan.js'
 import { configurationOf } from './memory.js'
 import { putInPlace, recover, Rejected, restoreMissing, type Unloaded } from './put-in-place.js'
-import { readModeOf, type Plan } from './read-plan.js'
+import { readModeOf, type AgentPlan } from './read-plan.js'
 import { contentOf, openValues, renderFiles, type OpenedValues } from './render-files.js'
 import { ServiceWatch } from './service-watch.js'
 import { readingOf } from './layouts-above.js'
@@ -48,7 +48,7 @@ const reloadAgainMs = 5_000
 const secondReloadMs = 1_000
 
 /** The range is what the agent follows. */
-interface Cluster extends Range {
+interface Cluster extends PathRange {
   readonly client: Pick<CountersignClient, 'turn'>
   readonly ledger: Ledger | undefined
   readonly firstValues: FirstValues
@@ -57,7 +57,7 @@ interface Cluster extends Range {
 export class FileInstaller implements Installer, Program {
   readonly #options: InstallerOptions
   readonly #reporter: Reporter | undefined
-  readonly #unit: Unit
+  readonly #replica: Replica
   readonly #check: FileCheck
   readonly #watch: ServiceWatch
   readonly #requests: ProgramRequests
@@ -98,7 +98,7 @@ export class FileInstaller implements Installer, Program {
     this.#check = new FileCheck(options)
     const record = memory.record(steadyNow())
     const askReplicas = replicasOf(reporter, client, ledger)
-    const unit = (this.#unit = new Unit({
+    const replica = (this.#replica = new Replica({
       ...range,
       record: plan.revertAfterMs === undefined ? forgetCutOffs(record) : record,
       keep: (changed) => {
@@ -133,12 +133,12 @@ export class FileInstaller implements Installer, Program {
       startMs: plan.startMs,
       setUnready: (failure) => {
         reporter?.setUnready(failure)
-        if (failure !== null) void unit.wake()
+        if (failure !== null) void replica.wake()
       },
       runsWith: (used, failure) => {
-        unit.runsWith(used, failure)
+        replica.runsWith(used, failure)
         if (this.#isInstalled && this.#unloaded === undefined)
-          unit.noteHealth(used, failure === undefined)
+          replica.noteHealth(used, failure === undefined)
       },
       warn,
     })
@@ -148,7 +148,9 @@ export class FileInstaller implements Installer, Program {
   async start(isReached: boolean): Promise<void> {
     const { plan, memory, isOnce, warn } = this.#options
     if (!isOnce) this.#reporter?.start()
-    const { target, obstacle } = await this.#unit.start(this, { isCutOff: !isReached && !isOnce })
+    const { target, obstacle } = await this.#replica.start(this, {
+      isCutOff: !isReached && !isOnce,
+    })
     await this.#recover()
     const hasFiles = target !== undefined || (await restoreMissing(memory, plan).catch(() => false))
     if (!isOnce) {
@@ -158,7 +160,7 @@ export class FileInstaller implements Installer, Program {
     const { error } = obstacle?.fault ?? {}
     // A run before the start of the service must not keep it from starting with its last good files.
     const isRefusal = wasTried(obstacle?.fault) || error?.code === 'VALUES_REFUSED'
-    const hasRun = this.#unit.record.running !== undefined
+    const hasRun = this.#replica.record.running !== undefined
     const mayStart = hasFiles && hasRun && plan.reload === undefined && isRefusal
     this.#failure ??= (mayStart ? undefined : error) ?? this.#unloaded?.error
     if (!isReached && plan.reload !== undefined) this.#failure ??= this.#lastRejection()
@@ -166,17 +168,17 @@ export class FileInstaller implements Installer, Program {
     if (error !== undefined) warn(error)
   }
 
-  use(snapshot: Snapshot): Promise<void> {
+  use(snapshot: MirrorSnapshot): Promise<void> {
     this.#options.memory.noteCluster(snapshot.values.revision)
-    return this.#unit.update(snapshot)
+    return this.#replica.update(snapshot)
   }
 
   interrupt(): void {
-    void this.#unit.stop()
+    void this.#replica.stop()
   }
 
   async stop(): Promise<void> {
-    await this.#unit.stop()
+    await this.#replica.stop()
     await this.#endRetries()
     await this.#endComparison()
     this.#drift.stop()
@@ -185,11 +187,11 @@ export class FileInstaller implements Installer, Program {
     await Promise.all([this.#drifting, this.#keep()])
     // A single run that has only held a change back must leave, or later stages would wait for it.
     const hasFailed = this.#options.isOnce && this.#failure !== undefined
-    const hasLeft = !hasFailed || (this.#unit.problem ?? this.#unloaded) === undefined
+    const hasLeft = !hasFailed || (this.#replica.problem ?? this.#unloaded) === undefined
     await this.#reporter?.stop({ hasLeft })
   }
 
-  check(values: Values): Promise<Fault | null> {
+  check(values: Values): Promise<ValueFault | null> {
     return this.#check.faultIn(values)
   }
 
@@ -200,7 +202,7 @@ export class FileInstaller implements Installer, Program {
   /** What changes only the local port needs no turn, so that a kill switch reaches all replicas at once. */
   async interrupts(values: Values): Promise<boolean> {
     const { plan, port } = this.#options
-    const { running } = this.#unit.record
+    const { running } = this.#replica.record
     if (port === undefined || running === undefined) return true
     const render = async (some: Values): Promise<readonly Buffer[]> =>
       renderFiles(plan, await openValues(plan, configurationOf(some))).map(contentOf)
@@ -210,7 +212,7 @@ export class FileInstaller implements Installer, Program {
     )
   }
 
-  async apply(step: Step): Promise<'taken' | Rejection> {
+  async apply(step: ProgramStep): Promise<'taken' | Rejection> {
     await this.#endRetries()
     try {
       const wasDown = this.#watch.isDown || this.#unloaded !== undefined
@@ -243,7 +245,7 @@ export class FileInstaller implements Installer, Program {
     return this.#requests.counts
   }
 
-  health(): Health {
+  health(): ProgramHealth {
     return this.#isInstalled ? this.#watch.health : 'idle'
   }
 
@@ -267,8 +269,8 @@ export class FileInstaller implements Installer, Program {
 
   /** The service outlives the agent, and must not be left with the earlier values. */
   async #endComparison(): Promise<void> {
-    const { values } = this.#unit.record.running ?? {}
-    if (values === undefined || !this.#unit.isComparing) return
+    const { values } = this.#replica.record.running ?? {}
+    if (values === undefined || !this.#replica.isComparing) return
     await this.#install({ values, fallback: values }).catch((thrown: unknown) => {
       this.#options.warn(CountersignError.from(thrown))
     })
@@ -286,7 +288,7 @@ export class FileInstaller implements Installer, Program {
   }
 
   /** True if the reload fails again with these files, although the service loads older ones. */
-  async #rejects({ values, alternatives }: Step): Promise<boolean> {
+  async #rejects({ values, alternatives }: ProgramStep): Promise<boolean> {
     const loads = async (some: Values): Promise<boolean> => {
       await this.#install({ values: some, fallback: some })
       return this.#unloaded === undefined
@@ -367,7 +369,10 @@ export class FileInstaller implements Installer, Program {
    * Writes the files and reloads. On a signal the agent first finishes the reload, or restores the previous files. A second
    * signal ends it at once; the next start restores them.
    */
-  async #install(step: Pick<Step, 'values'> & Partial<Step>, isInPlace = false): Promise<void> {
+  async #install(
+    step: Pick<ProgramStep, 'values'> & Partial<ProgramStep>,
+    isInPlace = false,
+  ): Promise<void> {
     const { values, wasRejected = false, isMakeshift = false } = step
     const { revision } = values
     const { plan, memory, port, isOnce, onInterrupt, report, warn } = this.#options
@@ -435,7 +440,7 @@ export class FileInstaller implements Installer, Program {
 }
 
 /** True if new values reach the running service for sure, as a comparison needs. */
-const takesValues = ({ reload, serve, files }: Plan): boolean =>
+const takesValues = ({ reload, serve, files }: AgentPlan): boolean =>
   reload !== undefined || (serve !== undefined && files.length === 0)
 
 function secretsIn({ values, secrets }: OpenedValues): readonly string[] {
@@ -445,7 +450,7 @@ function secretsIn({ values, secrets }: OpenedValues): readonly string[] {
 }
 
 /** Returns what the templates read, or their prefixes if a report cannot hold that. */
-function readsOf(plan: Plan): readonly string[] {
+function readsOf(plan: AgentPlan): readonly string[] {
   const reading = readingOf(plan)
   const reads = [...new Set(reading.reads)]
   const fits =

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { fitReadMode } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
-import { watchedIn, type Range } from '../../base/prefixes.js'
+import { watchedIn, type PathRange } from '../../base/prefixes.js'
 import { isOutage, staleError, type Upstreams } from '../../client/api/follow/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import {
@@ -12,16 +12,16 @@ import {
   FirstValues,
   ledgerOf,
   Values,
-  type Listing,
-  type Selection,
+  type MirrorListing,
+  type ValuesSelection,
 } from '../../client/replica/index.js'
 import { FileInstaller } from './file-installer.js'
 import type { Installer, InstallerOptions } from './installer.js'
 import { rangeWithLayouts, rangeWithMeant, readingOf, rememberedRange } from './layouts-above.js'
 import { markPlan } from './mark-plan.js'
-import { configurationOf, Memory } from './memory.js'
+import { configurationOf, AgentMemory } from './memory.js'
 import { recover } from './put-in-place.js'
-import { readModeOf, type Plan } from './read-plan.js'
+import { readModeOf, type AgentPlan } from './read-plan.js'
 import { openValues } from './render-files.js'
 import { openToken } from './serve-plan.js'
 
@@ -38,12 +38,12 @@ interface AgentOptions extends InstallerOptions {
 }
 
 export async function openMemory(
-  plan: Plan,
+  plan: AgentPlan,
   clusterId: string,
   warn: AgentOptions['warn'],
-): Promise<Memory> {
+): Promise<AgentMemory> {
   for (const warning of await markPlan(plan)) warn(warning)
-  const memory = await Memory.open(plan.memory, [clusterId, plan.prefix])
+  const memory = await AgentMemory.open(plan.memory, [clusterId, plan.prefix])
   if (memory.loss !== null) warn(`${plan.memory} ${memory.loss}. Starting without it.`)
   // The last run may have reloaded the service with files that will now be replaced.
   if (memory.former.length > 0) memory.learnReloadDue(true)
@@ -140,8 +140,8 @@ async function follow(options: AgentOptions): Promise<void> {
 }
 
 interface Start {
-  readonly range: Range
-  readonly listing?: Listing
+  readonly range: PathRange
+  readonly listing?: MirrorListing
   /** Why the agent starts from its memory. */
   readonly outage?: CountersignError
 }
@@ -150,7 +150,7 @@ interface Start {
 async function whileServingMemory(options: AgentOptions, reading: Promise<Start>): Promise<Start> {
   const { plan, memory, port, wallMs } = options
   const { running, isOver, verdict, ends } = memory.record(wallMs())
-  // Values that the unit's decision might not start with are left to that decision.
+  // Values that the replica's decision might not start with are left to that decision.
   const isSound = !isOver && verdict !== 'failed' && ends.every(({ atMs }) => atMs > wallMs())
   if (port === undefined || running === undefined || !isSound) return reading
   if (await Promise.race([reading.then(() => true), delay(serveMemoryAfterMs, false)]))
@@ -183,7 +183,7 @@ async function readFirst(options: AgentOptions): Promise<Start> {
 
 async function list(
   options: AgentOptions & { readonly signal?: AbortSignal },
-  known?: Range,
+  known?: PathRange,
   local = false,
 ): Promise<Required<Omit<Start, 'outage'>>> {
   const { plan, client, reader, startWithinMs, signal } = options
@@ -226,7 +226,7 @@ async function list(
 /** True if an edge whose listing ends at this revision does not know the values in the files yet. */
 async function isBehindFiles(
   { memory, client, wallMs }: AgentOptions,
-  { prefix, within }: Range,
+  { prefix, within }: PathRange,
   listed: number,
 ): Promise<boolean> {
   const { revision = 0 } = memory.configuration ?? {}
@@ -238,8 +238,8 @@ async function isBehindFiles(
 
 function storedValues(
   { plan, memory, wallMs }: AgentOptions,
-  { within }: Range,
-): Selection | undefined {
+  { within }: PathRange,
+): ValuesSelection | undefined {
   const { running } = memory.record(wallMs())
   // The plan may have gained a prefix since, whose older values no watch would bring.
   if (running !== undefined && within !== undefined) return { ...running, isWhole: false }

@@ -9,9 +9,20 @@ export {
   type Installer,
   type InstallerOptions,
 } from './installer.js'
-export { rangeWithLayouts, readingOf, rememberedRange, type Reading } from './layouts-above.js'
+export {
+  rangeWithLayouts,
+  readingOf,
+  rememberedRange,
+  type LayoutsReading,
+} from './layouts-above.js'
 export { configurationOf } from './memory.js'
-export type { Attempt, Configuration, HelmRun, Memory, Run } from './memory.js'
+export type {
+  InstallAttempt,
+  InstalledConfiguration,
+  HelmRun,
+  AgentMemory,
+  CompletedRun,
+} from './memory.js'
 export { placeFile, writeFailure } from './place-file.js'
 export { readCaches } from './read-caches.js'
 export {
@@ -21,11 +32,11 @@ export {
   readPlan,
   templatesOf,
   type ArgoApplication,
-  type Check,
+  type PlannedCheck,
   type CheckPlan,
   type EngineName,
   type EnginePlan,
-  type Plan,
+  type AgentPlan,
   type PlannedFile,
   type ReleasePlan,
   type Reload,

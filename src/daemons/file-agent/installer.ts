@@ -7,12 +7,12 @@ import {
 } from '../../core/approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, ReadAs } from '../../client/api/index.js'
-import { Reporter, withoutSecrets, type Snapshot } from '../../client/replica/index.js'
+import { Reporter, withoutSecrets, type MirrorSnapshot } from '../../client/replica/index.js'
 import type { AsyncSigner } from '../../core/signing/index.js'
 import { askHealth, checkMsMax } from '../health.js'
 import type { LocalPort } from '../local-port/index.js'
-import type { Memory } from './memory.js'
-import type { Plan } from './read-plan.js'
+import type { AgentMemory } from './memory.js'
+import type { AgentPlan } from './read-plan.js'
 
 /** With `--json`, the command prints these as they are. */
 export type AgentEvent =
@@ -27,8 +27,8 @@ export type AgentEvent =
   | { readonly event: 'kept' | 'reverted' | 'resuming'; readonly error: CountersignError }
 
 export interface InstallerOptions {
-  readonly plan: Plan
-  readonly memory: Memory
+  readonly plan: AgentPlan
+  readonly memory: AgentMemory
   /** Not the client of the watch, because a report that times out closes its connection. */
   readonly aside: CountersignClient
   readonly reader: Reader
@@ -51,7 +51,7 @@ export interface InstallerOptions {
 
 export interface Installer {
   /** Called each time a node confirms the snapshot, the first time before `start` if the cluster is reached. */
-  use(snapshot: Snapshot): Promise<void> | void
+  use(snapshot: MirrorSnapshot): Promise<void> | void
   /** Installs the first values. With `isOnce`, a failure is thrown. */
   start(isReached: boolean): Promise<void>
   /** It finishes the installation that runs, and begins no other. */

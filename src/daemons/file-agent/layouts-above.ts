@@ -4,23 +4,29 @@
  */
 import { isAtOrBelow, limits, placesOf } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { prefixesIn, rangeOf, watchedIn, withoutCovered, type Range } from '../../base/prefixes.js'
+import {
+  prefixesIn,
+  rangeOf,
+  watchedIn,
+  withoutCovered,
+  type PathRange,
+} from '../../base/prefixes.js'
 import { valueOf, type CountersignClient } from '../../client/api/index.js'
 import { gapsIn, layoutPathsOver, listOfPart } from '../../domain/formats/index.js'
 import type { Json } from '../../core/signing/index.js'
-import { templatesOf, type Plan } from './read-plan.js'
+import { templatesOf, type AgentPlan } from './read-plan.js'
 
 /** What a program reads. The range covers all of `reads`. */
-export interface Reading extends Range {
+export interface LayoutsReading extends PathRange {
   /** Paths, and prefixes that end with a slash. */
   readonly reads: readonly string[]
   readonly usesLayouts?: boolean
 }
 
-type Planned = Pick<Plan, 'files' | 'serve' | 'prefix' | 'scope'>
+type Planned = Pick<AgentPlan, 'files' | 'serve' | 'prefix' | 'scope'>
 type Get = (path: string) => ReturnType<CountersignClient['get']>
 
-export function readingOf(plan: Planned): Reading {
+export function readingOf(plan: Planned): LayoutsReading {
   const { prefix } = plan
   const reads = templatesOf(plan).flatMap((template) => template.reads)
   const usesLayouts = templatesOf(plan).some(({ laidOut }) => laidOut.length > 0)
@@ -31,7 +37,7 @@ export function readingOf(plan: Planned): Reading {
 function separatePrefixesOf(
   { scope = [], ...plan }: Planned,
   reads: readonly string[],
-): Range['within'] {
+): PathRange['within'] {
   const joined = templatesOf(plan)
     .flatMap(({ inputs }) => inputs)
     .filter(({ shared }) => shared)
@@ -41,18 +47,18 @@ function separatePrefixesOf(
     reads.map((read) => known.find((one) => read.startsWith(one)) ?? folderOf(read)),
   )
   if (prefixes.length < 2 || prefixes.length > limits.reportReadsMax) return undefined
-  // A unit takes the first for its own.
+  // A replica takes the first for its own.
   const own = joined[0]?.from ?? scope[0] ?? ''
   return prefixes.toSorted((a, b) => Number(own.startsWith(b)) - Number(own.startsWith(a)))
 }
 
 /** Returns the range, widened so that one list and one watch also deliver the layouts and secrets that apply. */
-export async function rangeWithLayouts(reading: Reading, get: Get): Promise<Range> {
+export async function rangeWithLayouts(reading: LayoutsReading, get: Get): Promise<PathRange> {
   const widened = prefixesIn(reading).map((prefix) => widen(reading, prefix, get))
   return rangeOf(withoutCovered(await Promise.all(widened)))
 }
 
-async function widen(reading: Reading, prefix: string, get: Get): Promise<string> {
+async function widen(reading: LayoutsReading, prefix: string, get: Get): Promise<string> {
   for (const path of layoutsAbove(reading, prefix)) {
     if ((await valueIfReadable(path, get)) !== undefined) return folderOf(path)
   }
@@ -66,10 +72,10 @@ async function widen(reading: Reading, prefix: string, get: Get): Promise<string
  * mistake only if it sees what was meant. `listed` is what a list of the range has given.
  */
 export async function rangeWithMeant(
-  range: Range,
+  range: PathRange,
   listed: readonly { readonly path: string }[],
   get: Get,
-): Promise<Range | undefined> {
+): Promise<PathRange | undefined> {
   const path = range.prefix.replace(/\/$/, '')
   if (range.within !== undefined || path === '' || watchedIn(range, listed).length > 0)
     return undefined
@@ -89,7 +95,10 @@ async function valueIfReadable(path: string, get: Get): Promise<Json | undefined
 }
 
 /** The same for a start without the cluster, from the remembered values. */
-export function rememberedRange(reading: Reading, values: ReadonlyMap<string, unknown>): Range {
+export function rememberedRange(
+  reading: LayoutsReading,
+  values: ReadonlyMap<string, unknown>,
+): PathRange {
   const widened = prefixesIn(reading).map((prefix) => {
     const path = layoutsAbove(reading, prefix).find((each) => values.has(each))
     if (path !== undefined) return folderOf(path)
@@ -99,7 +108,7 @@ export function rememberedRange(reading: Reading, values: ReadonlyMap<string, un
 }
 
 /** The nearest comes first, because it decides. */
-function layoutsAbove({ usesLayouts }: Reading, prefix: string): readonly string[] {
+function layoutsAbove({ usesLayouts }: LayoutsReading, prefix: string): readonly string[] {
   if (usesLayouts !== true) return []
   const over = layoutPathsOver(prefix)
   // The layout of a prefix is under it, but still hides those above.

@@ -3,11 +3,11 @@ import { messageOf } from '../../base/errors.js'
 import { followLinks } from '../../base/replace-file.js'
 import { markFile } from '../file-marks.js'
 import { statsOf } from '../host-files.js'
-import type { Plan } from './read-plan.js'
+import type { AgentPlan } from './read-plan.js'
 
 /** Returns warnings. A missing mark must not keep a service from its files. */
 export async function markPlan(
-  { service, files, release, memory }: Plan,
+  { service, files, release, memory }: AgentPlan,
   which: 'all' | 'existing' = 'all',
 ): Promise<string[]> {
   // No other system runs trials or confines checks.

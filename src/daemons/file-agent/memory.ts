@@ -1,13 +1,13 @@
 /**
  * The agent's memory file. It holds:
- * - the record of its unit, for a start without the cluster;
+ * - the record of its replica, for a start without the cluster;
  * - the files that the service last accepted, in case they are gone when a reload fails;
  * - the previous files while new ones are tried, for a start after a crash;
  * - what it has applied to Kubernetes, if its plan names a release.
  */
 import { mkdir, readFile, rename } from 'node:fs/promises'
 import path from 'node:path'
-import type { Occasion } from '../../domain/kubernetes/index.js'
+import type { HookOccasion } from '../../domain/kubernetes/index.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { isObject } from '../../base/unknown-json.js'
 import type { Skip } from '../../client/api/follow/index.js'
@@ -21,7 +21,7 @@ import {
   storedOf,
   valuesIn as valuesInRecord,
   type StoredRecord,
-  type UnitRecord,
+  type ReplicaRecord,
   type Values,
 } from '../../client/replica/index.js'
 import type { Json, JsonObject } from '../../core/signing/index.js'
@@ -30,12 +30,12 @@ import { recordIn, type OlderFields } from './older-memory.js'
 import { placeOwnFile, statFile, writeFailure } from './place-file.js'
 import type { EngineName } from './read-plan.js'
 
-export interface Configuration {
+export interface InstalledConfiguration {
   readonly revision: number
   readonly values: ReadonlyMap<string, Json>
 }
 
-export const configurationOf = (values: Values): Configuration => ({
+export const configurationOf = (values: Values): InstalledConfiguration => ({
   revision: values.revision,
   values: new Map(values.plain()),
 })
@@ -49,9 +49,9 @@ export interface FormerFile {
 }
 
 /** The release that was begun last. */
-export interface Attempt {
+export interface InstallAttempt {
   readonly digest: string
-  readonly occasion: Occasion
+  readonly occasion: HookOccasion
   /** The keys of its Jobs that were seen to complete. */
   readonly completed: readonly string[]
   /** The engine that its file is written for, and a text that tells this attempt from the last. Absent after an older build. */
@@ -65,7 +65,7 @@ export interface HelmRun {
 }
 
 /** A Job or Pod that was seen to complete, and the release for which it ran. */
-export interface Run {
+export interface CompletedRun {
   readonly key: string
   readonly uid: string
   readonly digest: string
@@ -74,9 +74,9 @@ export interface Run {
 export interface AppliedReleases {
   readonly helm?: HelmRun | undefined
   /** The last run of each. Absent in the memory of an older build. */
-  readonly runs?: readonly Run[]
+  readonly runs?: readonly CompletedRun[]
   /** Absent in the memory of an older build. */
-  readonly attempt?: Attempt
+  readonly attempt?: InstallAttempt
   /** The revision that last rolled out. */
   readonly revision: number
   /** The digests of the releases that have rolled out, the latest first. */
@@ -126,7 +126,7 @@ const valuesIn = ({ values, placed = {}, undone = {}, accepted }: Stored): reado
   ...Object.values(undone).flat(),
 ]
 
-export class Memory {
+export class AgentMemory {
   /** The reason why the memory file could not be used, or null. */
   readonly loss: string | null
   readonly #file: string
@@ -143,16 +143,16 @@ export class Memory {
   }
 
   /** A missing or damaged file means a first start: the service's files are written once the cluster answers. */
-  static async open(file: string, belongsTo: readonly string[]): Promise<Memory> {
+  static async open(file: string, belongsTo: readonly string[]): Promise<AgentMemory> {
     const of = belongsTo.join(' ')
     const nothing = { of, revision: 0, values: {}, taken: {}, former: [] }
     const found = await statFile(file).catch(() => undefined)
-    if (!found) return new Memory(file, nothing, found === null ? null : 'cannot be read')
+    if (!found) return new AgentMemory(file, nothing, found === null ? null : 'cannot be read')
     const text = await readFile(file, 'utf8').catch(() => null)
-    if (text === null) return new Memory(file, nothing, await setAside(file, 'cannot be read'))
+    if (text === null) return new AgentMemory(file, nothing, await setAside(file, 'cannot be read'))
     const stored = storedIn(text)
     if (stored !== null) {
-      return new Memory(
+      return new AgentMemory(
         file,
         stored.of === of
           ? stored
@@ -162,15 +162,15 @@ export class Memory {
     }
     // After a power cut, some file systems show a file of zeros.
     const isEmpty = /^[\s\0]*$/.test(text)
-    return new Memory(file, nothing, isEmpty ? 'is empty' : await setAside(file, 'is damaged'))
+    return new AgentMemory(file, nothing, isEmpty ? 'is empty' : await setAside(file, 'is damaged'))
   }
 
-  get configuration(): Configuration | null {
+  get configuration(): InstalledConfiguration | null {
     const { revision, values } = this.#stored
     return revision === 0 ? null : { revision, values: new Map(Object.entries(values)) }
   }
 
-  record(nowMs: number): UnitRecord {
+  record(nowMs: number): ReplicaRecord {
     return recordOf(recordIn(this.#stored, nowMs), nowMs)
   }
 
@@ -232,11 +232,11 @@ export class Memory {
   }
 
   /** Like all that it learns, this is written by the next {@link keep}. */
-  learn({ revision, values }: Configuration): void {
+  learn({ revision, values }: InstalledConfiguration): void {
     this.#remember({ revision, values: Object.fromEntries(values) })
   }
 
-  learnRecord(record: UnitRecord): void {
+  learnRecord(record: ReplicaRecord): void {
     const accepted = storedOf(record)
     if (accepted === undefined || record.running === undefined) return
     this.learn(configurationOf(record.running.values))
@@ -351,7 +351,7 @@ export function recordInMemory(
   return { ...record, prefixes, skipped: stored.skipped ?? [] }
 }
 
-/** Returns null if the text is not in the format that {@link Memory} writes. */
+/** Returns null if the text is not in the format that {@link AgentMemory} writes. */
 function storedIn(text: string): Stored | null {
   const stored = tryParseJson(text) as Partial<Stored> | null | undefined
   if (typeof stored !== 'object' || stored === null) return null

@@ -1,4 +1,4 @@
-/** Makes the record of a unit from a memory file of release 0.3 or 0.4, which kept its parts in several fields. */
+/** Makes the record of a replica from a memory file of release 0.3 or 0.4, which kept its parts in several fields. */
 import type { Json } from '../../core/signing/index.js'
 import { digestOf, Values, type StoredRecord } from '../../client/replica/index.js'
 

@@ -2,13 +2,13 @@
 import { homedir } from 'node:os'
 import path from 'node:path'
 import { badInput } from '../../base/failures.js'
-import type { Fields } from '../../domain/formats/index.js'
+import type { DocumentFields } from '../../domain/formats/index.js'
 
-export function wordsOf(fields: Fields, name: string): readonly string[] {
+export function wordsOf(fields: DocumentFields, name: string): readonly string[] {
   return typeof fields.any(name) === 'string' ? [] : fields.texts(name).map(fromHome)
 }
 
-export function notAList(fields: Fields, name: string, example: string): Error {
+export function notAList(fields: DocumentFields, name: string, example: string): Error {
   const message = `${fields.place(name)} must be a list, because it does not run in a shell.`
   return badInput(message, `Write ${name}: ${example}.`)
 }

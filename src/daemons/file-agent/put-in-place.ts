@@ -6,9 +6,9 @@ import { readFailure } from '../../base/failures.js'
 import { followLinks, removeDrafts } from '../../base/replace-file.js'
 import type { CommandFailure } from '../run-command.js'
 import { isExposed, modeAdvice, refuseExposure } from './exposure.js'
-import type { FormerFile, Memory } from './memory.js'
+import type { FormerFile, AgentMemory } from './memory.js'
 import { placeFile, statFile, writeFailure } from './place-file.js'
-import type { Plan, Reload } from './read-plan.js'
+import type { AgentPlan, Reload } from './read-plan.js'
 import {
   contentOf,
   emptyRefusal,
@@ -19,8 +19,8 @@ import {
 } from './render-files.js'
 
 export interface InstallOptions {
-  readonly plan: Plan
-  readonly memory: Memory
+  readonly plan: AgentPlan
+  readonly memory: AgentMemory
   /** Runs the reload command. Returns null on success, and otherwise a description of the failure. */
   readonly run: (reload: Reload) => Promise<CommandFailure | null>
   /** Called before the first file is replaced. */
@@ -149,7 +149,7 @@ async function findChanged(
   return changed
 }
 
-async function write(memory: Memory, changed: readonly ChangedFile[]): Promise<void> {
+async function write(memory: AgentMemory, changed: readonly ChangedFile[]): Promise<void> {
   await memory.keepFormer(changed.map(({ former }) => former))
   for (const file of changed) {
     try {
@@ -172,7 +172,7 @@ const areSame = (a: readonly RenderedFile[], b: typeof a): boolean =>
   a.every((file, at) => b[at] !== undefined && contentOf(file).equals(contentOf(b[at])))
 
 /** Writes the last accepted files where there are none, as under /run after a reboot. Returns false if it lacks one. */
-export async function restoreMissing(memory: Memory, { files }: Plan): Promise<boolean> {
+export async function restoreMissing(memory: AgentMemory, { files }: AgentPlan): Promise<boolean> {
   const missing: FormerFile[] = []
   for (const file of files) {
     const { to } = file
@@ -221,7 +221,7 @@ async function readFormer(file: string): Promise<FileOnDisk | null> {
  * Restores the previous files. This also runs after a crash, when it is unknown whether the service accepted the new
  * ones. Files that cannot be restored are remembered for the next attempt.
  */
-export async function putBack(memory: Memory): Promise<void> {
+export async function putBack(memory: AgentMemory): Promise<void> {
   const { former } = memory
   if (former.length === 0) return
   const left: FormerFile[] = []
@@ -244,7 +244,7 @@ export async function putBack(memory: Memory): Promise<void> {
 
 /** Restores the files of an interrupted update. If that fails, it is retried before the next write. */
 export async function recover(
-  memory: Memory,
+  memory: AgentMemory,
   warn: (problem: string | CountersignError) => void,
 ): Promise<void> {
   if (memory.former.length === 0) return
@@ -258,14 +258,14 @@ export async function recover(
   }
 }
 
-function restoredText({ service }: Plan, second: string | null): string {
+function restoredText({ service }: AgentPlan, second: string | null): string {
   return second === null
     ? `Restored the previous files and reloaded ${service}.`
     : `Restored the previous files, but the second reload also ${second}. Check ${service}.`
 }
 
 function reloadFailed(
-  { reload }: Plan,
+  { reload }: AgentPlan,
   first: string,
   now: string,
   next?: string,

@@ -10,7 +10,7 @@ import { commonFolderOf } from '../../base/prefixes.js'
 import { isTarget } from '../../domain/deployments/index.js'
 import { revertAfterMsMin, timerMsMax } from '../../client/replica/index.js'
 import {
-  Fields,
+  DocumentFields,
   formatOf,
   readBytes,
   readDocument,
@@ -32,7 +32,7 @@ import { readTrial, type TrialPlan } from './read-trial.js'
 /** Default of `release.wait`. Exceeded: the replica is `failing`. See docs/reference/limits.md#applying-releases. Unlisted. */
 const usualRolloutWaitMs = 600_000
 
-export interface Plan {
+export interface AgentPlan {
   readonly service: string
   readonly files: readonly PlannedFile[]
   readonly serve?: ServePlan
@@ -48,7 +48,7 @@ export interface Plan {
   readonly startMs?: number
   /** How long after a change the loss of the cluster makes the agent restore the values before it. */
   readonly revertAfterMs?: number
-  readonly check?: Check
+  readonly check?: PlannedCheck
   readonly trial?: TrialPlan
   /** If set, there are no files. */
   readonly release?: ReleasePlan
@@ -69,14 +69,17 @@ export interface StampQuery {
   readonly withinMs: number
 }
 
-export const hasStamp = ({ files }: Pick<Plan, 'files'>): boolean =>
+export const hasStamp = ({ files }: Pick<AgentPlan, 'files'>): boolean =>
   files.some(({ template }) => template.hasStamp === true)
 
 /** Returns all that reads values: the templates of the files, and the local port. */
-export const templatesOf = ({ files, serve }: Pick<Plan, 'files' | 'serve'>): readonly Template[] =>
+export const templatesOf = ({
+  files,
+  serve,
+}: Pick<AgentPlan, 'files' | 'serve'>): readonly Template[] =>
   [...files, ...(serve ? [serve] : [])].map(({ template }) => template)
 
-export function readModeOf(plan: Plan): ReadMode {
+export function readModeOf(plan: AgentPlan): ReadMode {
   const { service, identities, files, serve } = plan
   const ofFiles = files.map(({ template }) => template)
   return {
@@ -92,7 +95,7 @@ export interface ReleasePlan {
   readonly target: string
   /** With the options that choose the Kubernetes cluster and the namespace. */
   readonly kubectl: Reload
-  /** How long a rollout may take before the unit is failing. */
+  /** How long a rollout may take before the replica is failing. */
   readonly waitMs: number
   /** If set, the team's deployment engine applies the release. */
   readonly engine?: EnginePlan
@@ -131,7 +134,7 @@ export interface PlannedFile {
 export type Reload = TimedCommand
 
 /** The command with which `agent --check` tries the files of a change that is not active yet. */
-export interface Check extends Omit<TimedCommand, 'folder'> {
+export interface PlannedCheck extends Omit<TimedCommand, 'folder'> {
   /** The name by which rules require it. */
   readonly name: string
   /** The name of each of the plan's files in the temporary folder. */
@@ -142,12 +145,12 @@ export interface Check extends Omit<TimedCommand, 'folder'> {
   readonly link?: string
 }
 
-export type CheckPlan = Plan & { readonly check: Check }
+export type CheckPlan = AgentPlan & { readonly check: PlannedCheck }
 
 /** With `forTrials`, a plan that has a trial is read without its identity, which the machine need not even have. */
-export async function readPlan(file: string, { forTrials = false } = {}): Promise<Plan> {
+export async function readPlan(file: string, { forTrials = false } = {}): Promise<AgentPlan> {
   const folder = path.dirname(file)
-  const fields = new Fields(await readDocument(file), '')
+  const fields = new DocumentFields(await readDocument(file), '')
   const service = fields.text('service')
   const memory = await memoryFile(file, fields.textOrNone('memory'))
   const identity = fields.textOrNone('identity')
@@ -169,7 +172,7 @@ export async function readPlan(file: string, { forTrials = false } = {}): Promis
     ...(identityFile === undefined ? [] : [[identityFile, 'the identity file'] as const]),
   ])
   const serve = fields.has('serve')
-    ? readServe(new Fields(fields.any('serve'), 'serve'), folder)
+    ? readServe(new DocumentFields(fields.any('serve'), 'serve'), folder)
     : undefined
   if (serve !== undefined) {
     const owner = taken.get(serve.tokenFile)
@@ -177,7 +180,7 @@ export async function readPlan(file: string, { forTrials = false } = {}): Promis
     taken.set(serve.tokenFile, 'the token file')
   }
   const planned = (serve && !fields.has('files') ? [] : fields.list('files')).map((item, index) =>
-    entryOf(new Fields(item, `files[${index}]`), folder, serve?.prefixes ?? []),
+    entryOf(new DocumentFields(item, `files[${index}]`), folder, serve?.prefixes ?? []),
   )
   for (const { source } of planned) if ('file' in source) taken.set(source.file, 'a template')
   const checkGiven = fields.any('check')
@@ -226,7 +229,7 @@ export async function readPlan(file: string, { forTrials = false } = {}): Promis
     ...(opensSecrets && { identities: await readTextFile(identityFile) }),
     ...running,
     ...(checkGiven !== undefined && {
-      check: checkOf(new Fields(checkGiven, 'check'), folder, targets),
+      check: checkOf(new DocumentFields(checkGiven, 'check'), folder, targets),
     }),
   }
 }
@@ -244,7 +247,7 @@ interface FileEntry {
 }
 
 /** `served` are the prefixes of the local port. */
-function entryOf(fields: Fields, folder: string, served: readonly string[]): FileEntry {
+function entryOf(fields: DocumentFields, folder: string, served: readonly string[]): FileEntry {
   const place = fields.place('to')
   const to = resolvePath(folder, place, fields.text('to'))
   const source = fields.has('from') ? fromOf(fields, to, served) : templateOf(fields, folder)
@@ -255,18 +258,22 @@ function entryOf(fields: Fields, folder: string, served: readonly string[]): Fil
   return { source, to, mode, allowEmpty, ignoreDrift, place }
 }
 
-function isSet(fields: Fields, name: string): boolean {
+function isSet(fields: DocumentFields, name: string): boolean {
   const value = fields.any(name) ?? false
   if (typeof value !== 'boolean') throw badInput(`${fields.place(name)} must be true or false.`)
   return value
 }
 
-function templateOf(fields: Fields, folder: string): FileEntry['source'] {
+function templateOf(fields: DocumentFields, folder: string): FileEntry['source'] {
   const name = fields.text('template')
   return { name, file: resolvePath(folder, fields.place('template'), name) }
 }
 
-function fromOf(fields: Fields, to: string, served: readonly string[]): FileEntry['source'] {
+function fromOf(
+  fields: DocumentFields,
+  to: string,
+  served: readonly string[],
+): FileEntry['source'] {
   const isList = Array.isArray(fields.any('from'))
   const places = (isList ? fields.texts('from') : [fields.text('from')]).map(escapeNames)
   const [from = '', ...shared] = places
@@ -298,7 +305,7 @@ function fromOf(fields: Fields, to: string, served: readonly string[]): FileEntr
 }
 
 /** One program fails on a section `flags`, and another reads its own settings from one, so the plan must say. */
-function takesFlags(fields: Fields, areServed: boolean): boolean {
+function takesFlags(fields: DocumentFields, areServed: boolean): boolean {
   if (fields.has('flags')) return isSet(fields, 'flags')
   if (!areServed) return true
   throw badInput(
@@ -320,7 +327,7 @@ const fieldsForFiles = [
 ]
 
 function releaseOf(
-  plan: Fields,
+  plan: DocumentFields,
   how: Pick<Reload, 'folder' | 'timeoutMs'>,
   reload: Reload | undefined,
 ): ReleasePlan {
@@ -332,7 +339,7 @@ function releaseOf(
     )
   }
   plan.end()
-  const fields = new Fields(plan.any('release'), 'release')
+  const fields = new DocumentFields(plan.any('release'), 'release')
   const target = fields.text('target')
   const [program = '', ...parameters] = wordsOf(fields, 'kubectl')
   const wait = fields.textOrNone('wait')
@@ -359,7 +366,7 @@ function releaseOf(
 }
 
 function enginePlanOf(
-  fields: Fields,
+  fields: DocumentFields,
   folder: string,
   reload: Reload | undefined,
 ): EnginePlan | undefined {
@@ -408,9 +415,9 @@ function applicationOf(
 
 /** Reads the fields about the running service. */
 function runningOf(
-  fields: Fields,
+  fields: DocumentFields,
   how: Pick<Reload, 'folder' | 'timeoutMs'>,
-): Pick<Plan, 'reload' | 'health' | 'metrics' | 'loaded' | 'startMs' | 'revertAfterMs'> {
+): Pick<AgentPlan, 'reload' | 'health' | 'metrics' | 'loaded' | 'startMs' | 'revertAfterMs'> {
   const commandOf = (name: string, example: string): Reload | undefined => {
     if (typeof fields.any(name) === 'string') throw notAList(fields, name, example)
     const [program, ...parameters] = wordsOf(fields, name)
@@ -449,7 +456,7 @@ function runningOf(
 
 const parallelMax = 64
 
-function checkOf(fields: Fields, folder: string, targets: readonly string[]): Check {
+function checkOf(fields: DocumentFields, folder: string, targets: readonly string[]): PlannedCheck {
   const name = fields.text('name')
   const [program, ...parameters] = wordsOf(fields, 'run')
   const timeoutMs = parseTime(fields.textOrNone('timeout') ?? '30s')
@@ -517,7 +524,7 @@ async function readTemplate(file: string): Promise<string> {
 }
 
 /** Requires a quoted mode, because YAML reads 0o640 as the number 416, which also looks like a mode. */
-function modeOf(fields: Fields): number | undefined {
+function modeOf(fields: DocumentFields): number | undefined {
   const mode = fields.any('mode')
   if (mode === undefined) return undefined
   if (typeof mode === 'string' && /^0?[0-7]{3}$/.test(mode)) return Number.parseInt(mode, 8)

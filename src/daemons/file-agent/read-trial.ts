@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { badInput } from '../../base/failures.js'
 import { isObject } from '../../base/unknown-json.js'
-import { Fields } from '../../domain/formats/index.js'
+import { DocumentFields } from '../../domain/formats/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { parseHealthUrl, type HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'
@@ -38,14 +38,14 @@ export function readTrial(given: Json | undefined, around: Around): TrialPlan | 
       'trial must be a list, because it does not run in a shell.',
       `Write trial: ${example}.`,
     )
-  const fields = new Fields(
+  const fields = new DocumentFields(
     given === true ? {} : isObject(given) ? given : { start: given },
     'trial',
   )
   const start = fields.has('start') ? commandOf(fields, 'start', planFolder, example) : undefined
   const requests = fields.list('requests').map((request): HealthCheck => {
     const url = typeof request === 'string' ? parseHealthUrl(request) : undefined
-    const one = new Fields({ requests: request }, 'trial')
+    const one = new DocumentFields({ requests: request }, 'trial')
     const both = '[http://127.0.0.1:8080/cart, [./smoke-test, --quick]]'
     return url ?? { ...commandOf(one, 'requests', planFolder, both), folder: planFolder, timeoutMs }
   })
@@ -68,7 +68,7 @@ export function readTrial(given: Json | undefined, around: Around): TrialPlan | 
   }
 }
 
-function commandOf(fields: Fields, name: string, folder: string, sample: string): Words {
+function commandOf(fields: DocumentFields, name: string, folder: string, sample: string): Words {
   const [program = '', ...parameters] = wordsOf(fields, name)
   if (program === '') throw notAList(fields, name, sample)
   return { program: programIn(folder, program), parameters }

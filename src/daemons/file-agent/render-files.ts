@@ -4,8 +4,8 @@ import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import type { SealedContent } from '../../client/api/index.js'
 import { SecretOpener, type OpenedValues } from '../../client/api/secrets/secret-opener.js'
-import type { Configuration } from './memory.js'
-import { templatesOf, type Plan, type PlannedFile } from './read-plan.js'
+import type { InstalledConfiguration } from './memory.js'
+import { templatesOf, type AgentPlan, type PlannedFile } from './read-plan.js'
 import { blankStamp, stampOf } from './stamp.js'
 
 export type { OpenedValues }
@@ -23,8 +23,8 @@ export interface RenderedFile extends PlannedFile {
  * rendering: the memory file keeps them sealed.
  */
 export function openValues(
-  { identities, service, ...plan }: Pick<Plan, 'identities' | 'service' | 'files' | 'serve'>,
-  configuration: Configuration,
+  { identities, service, ...plan }: Pick<AgentPlan, 'identities' | 'service' | 'files' | 'serve'>,
+  configuration: InstalledConfiguration,
 ): Promise<OpenedValues> {
   const reads = templatesOf(plan).flatMap((template) => template.reads)
   const whyClosed = (path: string, sealed: SealedContent): CountersignError | null =>
@@ -45,7 +45,7 @@ function isFor(sealed: SealedContent, name: string): boolean {
 }
 
 export function renderFiles(
-  { files, stampKey }: Pick<Plan, 'files' | 'stampKey'>,
+  { files, stampKey }: Pick<AgentPlan, 'files' | 'stampKey'>,
   opened: OpenedValues,
   warn?: (text: string) => void,
 ): readonly RenderedFile[] {

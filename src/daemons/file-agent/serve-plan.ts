@@ -5,7 +5,7 @@ import { badInput } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
 import { isAtOrBelow } from '../../core/approval/index.js'
 import { flagFoldersOf } from '../../domain/flags/index.js'
-import type { Fields } from '../../domain/formats/index.js'
+import type { DocumentFields } from '../../domain/formats/index.js'
 import { checkPrefixes } from '../../domain/formats/settings/several-prefixes.js'
 import { newToken, parseServeAddress, type ServeAddress } from '../serve-address.js'
 import { escapeNames } from './escape-names.js'
@@ -23,7 +23,7 @@ export interface ServePlan {
   readonly template: Template
 }
 
-export function readServe(fields: Fields, folder: string): ServePlan {
+export function readServe(fields: DocumentFields, folder: string): ServePlan {
   const address = parseServeAddress(fields.place('listen'), fields.text('listen'), folder)
   const tokenFile = resolvePath(folder, fields.place('tokenFile'), fields.text('tokenFile'))
   const given = Array.isArray(fields.any('from')) ? fields.texts('from') : [fields.text('from')]

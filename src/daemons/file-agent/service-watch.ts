@@ -1,6 +1,6 @@
 /** Says which revision the agent's service runs with. New files count only once it is healthy with them. */
-import type { DatedProblem, Health as UnitHealth } from '../../client/replica/index.js'
-import { Health } from '../health.js'
+import type { DatedProblem, ProgramHealth as UnitHealth } from '../../client/replica/index.js'
+import { DaemonHealth } from '../health.js'
 import type { ProgramRequests } from '../scrape/index.js'
 
 interface Options {
@@ -17,7 +17,7 @@ interface Options {
 
 export class ServiceWatch {
   readonly #options: Options
-  readonly #health: Health
+  readonly #health: DaemonHealth
   #watching: AbortController | undefined
   #revision = 0
   #isStarting = false
@@ -32,7 +32,7 @@ export class ServiceWatch {
   constructor(options: Options) {
     this.#options = options
     this.#reported = options.revision
-    this.#health = new Health(options.startMs)
+    this.#health = new DaemonHealth(options.startMs)
   }
 
   /** True unless the last check has passed. Without checks, nothing is known and it is false. */

@@ -5,19 +5,23 @@
 import { formatOf } from '../../domain/formats/index.js'
 
 /** The text of the template on the line of a tag. Other tags on it count as a letter. */
-export interface Around {
+export interface TemplateSurroundings {
   readonly before: string
   readonly after: string
 }
 
 /** The name of a format is also the tag that escapes for it. */
-export type Syntax = 'env' | 'shell' | 'json' | 'yaml' | 'toml' | 'properties' | 'ini'
+export type TemplateSyntax = 'env' | 'shell' | 'json' | 'yaml' | 'toml' | 'properties' | 'ini'
 
-export function syntaxOf(file: string): Syntax | undefined {
+export function syntaxOf(file: string): TemplateSyntax | undefined {
   return /\.(?:sh|bash|envrc)$/.test(file) ? 'shell' : formatOf(file)
 }
 
-export function isMisread(syntax: Syntax, text: string, around: Around): boolean {
+export function isMisread(
+  syntax: TemplateSyntax,
+  text: string,
+  around: TemplateSurroundings,
+): boolean {
   const { before, after } = around
   if (/^\s*(?:[#;]|\/\/)/.test(before)) return false
   const startsValue = /(?:[:=[,]|^\s*-)\s*$/.test(before)

@@ -18,45 +18,48 @@ import {
 import type { Secrets } from '../../domain/formats/settings/deliver.js'
 import { compareCodeUnits, type Json } from '../../core/signing/index.js'
 
-export type Values = ReadonlyMap<string, Json>
+export type TemplateValues = ReadonlyMap<string, Json>
 
 /** A reference in a template: a path, a prefix or the item of a loop, optionally followed by keys into its value. */
-export interface Reference {
+export interface TemplateReference {
   /** A path, a prefix that ends in "/", or `name` or `value` of the innermost loop. */
   readonly from: string
   /** Object keys and list indexes, outermost first. */
   readonly keys: readonly string[]
 }
 
-export const isPrefix = ({ from, keys }: Reference): boolean =>
+export const isPrefix = ({ from, keys }: TemplateReference): boolean =>
   from.endsWith('/') && keys.length === 0
 
-export interface Found {
+export interface FoundInScope {
   readonly value: Json
   /** The same value in the order and with the marks of its layout. Undefined if no layout applies. */
   readonly tree?: RawValue | undefined
 }
 
-export interface Item extends Found {
+export interface Item extends FoundInScope {
   readonly name: string
   /** The path of the value that the item is, or is a part of. */
   readonly path: string
 }
 
-export interface Scope {
-  readonly values: Values
+export interface TemplateScope {
+  readonly values: TemplateValues
   readonly secrets: Secrets
   readonly stamp: string
   readonly warn: (text: string) => void
   /** Cached results by path or prefix, because a loop looks up the same one many times. */
-  readonly cache: Map<string, Found | undefined>
+  readonly cache: Map<string, FoundInScope | undefined>
   /** The number of iterations of all loops together. */
   readonly iterations: { count: number }
   readonly item?: Item
 }
 
-export function lookUp(scope: Scope, { from, keys }: Reference): Found | undefined {
-  let found: Found | undefined
+export function lookUp(
+  scope: TemplateScope,
+  { from, keys }: TemplateReference,
+): FoundInScope | undefined {
+  let found: FoundInScope | undefined
   if (from === 'name') found = scope.item && { value: scope.item.name }
   else found = from === 'value' ? scope.item : stored(scope, from)
   for (const key of keys) found = found && memberOf(found, key)
@@ -64,13 +67,20 @@ export function lookUp(scope: Scope, { from, keys }: Reference): Found | undefin
 }
 
 /** Returns the path or prefix whose value a reference shows. */
-export function pathOf({ item }: Scope, { from, keys: [key = ''] }: Reference): string {
+export function pathOf(
+  { item }: TemplateScope,
+  { from, keys: [key = ''] }: TemplateReference,
+): string {
   if (!from.startsWith('/')) return item?.path ?? '/'
   return from.endsWith('/') ? from + key : from
 }
 
 /** Returns the items of a list or object, or the values under a prefix by their true names. */
-export function itemsOf(scope: Scope, found: Found, from: Reference): readonly Item[] {
+export function itemsOf(
+  scope: TemplateScope,
+  found: FoundInScope,
+  from: TemplateReference,
+): readonly Item[] {
   const { value, tree } = found
   const names = tree && isRawMap(tree) ? [...tree.keys()] : Object.keys(value ?? {})
   return names.map((key) => ({
@@ -81,7 +91,7 @@ export function itemsOf(scope: Scope, found: Found, from: Reference): readonly I
   }))
 }
 
-function memberOf({ value, tree }: Found, key: string): Found | undefined {
+function memberOf({ value, tree }: FoundInScope, key: string): FoundInScope | undefined {
   if (typeof value !== 'object' || value === null || !Object.hasOwn(value, key)) return undefined
   const items = Array.isArray(tree) ? (tree as readonly RawValue[]) : []
   return {
@@ -90,7 +100,7 @@ function memberOf({ value, tree }: Found, key: string): Found | undefined {
   }
 }
 
-function stored({ values, cache }: Scope, from: string): Found | undefined {
+function stored({ values, cache }: TemplateScope, from: string): FoundInScope | undefined {
   if (!cache.has(from)) {
     cache.set(from, from.endsWith('/') ? below(values, from) : valueAt(values, from))
   }
@@ -98,14 +108,14 @@ function stored({ values, cache }: Scope, from: string): Found | undefined {
 }
 
 /** A value with a part that stays closed is sealed as a whole, so that no tag prints a ciphertext. */
-function joined(values: Values, path: string): Json {
+function joined(values: TemplateValues, path: string): Json {
   const at = (one: string): Json => values.get(one) ?? null
   const parts = requireParts(path, at(path), (part) => values.has(part))
   const closed = parts.map(at).find((part) => sealedIn(part) !== null)
   return closed ?? joinParts(path, at(path), (part) => requireScalar(part, at(part)))
 }
 
-function valueAt(values: Values, path: string): Found | undefined {
+function valueAt(values: TemplateValues, path: string): FoundInScope | undefined {
   if (!values.has(path)) return undefined
   const value = joined(values, path)
   const layouts = layoutsOver(values, path)
@@ -114,7 +124,7 @@ function valueAt(values: Values, path: string): Found | undefined {
 
 type Entry = readonly [path: string, value: Json]
 
-function layoutsOver(values: Values, from: string): readonly Entry[] {
+function layoutsOver(values: TemplateValues, from: string): readonly Entry[] {
   return layoutPathsOver(from).flatMap((path): Entry[] => {
     const layout = values.get(path)
     return layout === undefined ? [] : [[path, layout]]
@@ -122,7 +132,7 @@ function layoutsOver(values: Values, from: string): readonly Entry[] {
 }
 
 /** Returns the values under a prefix, keyed by the rest of their path (numbers first), or undefined if there are none. */
-function below(values: Values, prefix: string): Found | undefined {
+function below(values: TemplateValues, prefix: string): FoundInScope | undefined {
   const all = [...values].filter(([path]) => path.startsWith(prefix))
   const settings = withoutFilledMappings(all)
     .filter(([path]) => !isLayoutPath(path) && listOfPart(path) === listOfPart(prefix))

@@ -1,12 +1,12 @@
 /** Finds the tags in the text of a template. */
 import type { CountersignError } from '../../base/errors.js'
 import { escapeNames } from './escape-names.js'
-import type { Around } from './template-misreading.js'
+import type { TemplateSurroundings } from './template-misreading.js'
 
 export interface Tag {
   readonly words: string
   readonly line: number
-  readonly around: Around
+  readonly around: TemplateSurroundings
 }
 
 type Fault = (at: Pick<Tag, 'line'>, message: string, next?: string) => CountersignError

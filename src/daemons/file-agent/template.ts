@@ -25,10 +25,10 @@ import {
   itemsOf,
   lookUp,
   pathOf,
-  type Found,
-  type Reference,
-  type Scope,
-  type Values,
+  type FoundInScope,
+  type TemplateReference,
+  type TemplateScope,
+  type TemplateValues,
 } from './template-scope.js'
 import { split, type Tag } from './template-tags.js'
 
@@ -52,16 +52,16 @@ export interface Template<Content = string | Uint8Array> {
    * quotes a value, which may be secret.
    */
   readonly render: (
-    values: Values,
+    values: TemplateValues,
     warn?: (text: string) => void,
     secrets?: Secrets,
     stamp?: string,
   ) => Content
   /** Returns what each rendered line shows. Only a file without a template knows that. */
-  readonly locateLines?: (values: Values) => readonly FindingPlace[]
+  readonly locateLines?: (values: TemplateValues) => readonly FindingPlace[]
 }
 
-type Node = (scope: Scope) => string
+type Node = (scope: TemplateScope) => string
 type Form = 'line' | 'text' | 'json'
 /** The tags of a format, such as `{{ yaml PATH }}`. `tree` is nested JSON. */
 type Escape = 'tree' | 'env' | 'shell' | 'yaml' | 'toml' | 'properties' | 'ini'
@@ -179,7 +179,12 @@ export function parseTemplate(text: string, name: string, to = ''): Template<str
     })
   }
 
-  function escaped(tag: Tag, form: Escape, from: Reference, otherwise: string | undefined): Node {
+  function escaped(
+    tag: Tag,
+    form: Escape,
+    from: TemplateReference,
+    otherwise: string | undefined,
+  ): Node {
     const instead = otherwise === undefined ? undefined : { value: jsonOf(tag, otherwise) }
     if (from.from.startsWith('/')) laidOut.add(from.from)
     const isQuoted =
@@ -236,7 +241,7 @@ export function parseTemplate(text: string, name: string, to = ''): Template<str
       if (isTag(parts[at], 'else')) throw fault(tag, `{{ ${tag.words} }} has two {{ else }}`)
     }
     depth -= 1
-    const valueOf = (scope: Scope): Found | undefined => {
+    const valueOf = (scope: TemplateScope): FoundInScope | undefined => {
       const found = lookUp(scope, from)
       if (found === undefined) refuseWrongSlash(tag, from, scope)
       return found
@@ -282,7 +287,7 @@ export function parseTemplate(text: string, name: string, to = ''): Template<str
     })
   }
 
-  function referenceOf(tag: Tag, text: string): Reference {
+  function referenceOf(tag: Tag, text: string): TemplateReference {
     const [from = '', ...inside] = text.split('#')
     const keys = inside.length === 0 ? [] : inside.join('#').split('.')
     if (keys.includes('')) throw fault(tag, `"${text}" needs a name after # or a dot`)
@@ -302,7 +307,11 @@ export function parseTemplate(text: string, name: string, to = ''): Template<str
   }
 
   /** Refuses a missing or extra trailing slash. Treating it as "not set" would give the service an incomplete file. */
-  function refuseWrongSlash(tag: Tag, { from, keys }: Reference, scope: Scope): void {
+  function refuseWrongSlash(
+    tag: Tag,
+    { from, keys }: TemplateReference,
+    scope: TemplateScope,
+  ): void {
     if (!from.startsWith('/') || keys.length > 0) return
     if (from.endsWith('/')) {
       const value = from.slice(0, -1)
@@ -332,7 +341,7 @@ export function parseTemplate(text: string, name: string, to = ''): Template<str
 
   function missing(
     tag: Tag,
-    { from, keys }: Reference,
+    { from, keys }: TemplateReference,
     next = 'Propose a value for it, or give a default: {{ ... or <value> }}.',
   ) {
     const what = [from, ...(keys.length === 0 ? [] : [keys.join('.')])].join('#')
@@ -356,7 +365,7 @@ export function parseTemplate(text: string, name: string, to = ''): Template<str
     return failure('VALUES_REFUSED', fault(tag, why).message, next)
   }
 
-  function warn(scope: Scope, { line }: Tag, message: string, next: string): void {
+  function warn(scope: TemplateScope, { line }: Tag, message: string, next: string): void {
     scope.warn(`${name}, line ${line}: ${message}. ${next}`)
   }
 
@@ -373,7 +382,7 @@ const knownTags =
   'A tag begins with a path, or with text, json, tree, env, shell, yaml, toml, properties, ini, stamp, each, if, else or end. Put a name with spaces or signs in quotes: /shop/"my name". For two literal braces, write {{ "{{" }}.'
 
 /** Blames the value of the innermost tag for its failure, so that the agent can hold back just that value's change. */
-function blaming(from: Reference, node: Node): Node {
+function blaming(from: TemplateReference, node: Node): Node {
   return (scope) => {
     try {
       return node(scope)
@@ -384,7 +393,7 @@ function blaming(from: Reference, node: Node): Node {
   }
 }
 
-function blamed(error: CountersignError, path: string, { secrets }: Scope): Undeliverable {
+function blamed(error: CountersignError, path: string, { secrets }: TemplateScope): Undeliverable {
   const secret =
     secrets.get(path) ??
     [...secrets].find(([at, { kind }]) => kind === 'closed' && listOfPart(at) === path)?.[1]
@@ -395,8 +404,8 @@ function blamed(error: CountersignError, path: string, { secrets }: Scope): Unde
 /** A loop that can read none of its items must not pass as an empty one. A closed secret says nothing about the loop. */
 function keepingItems(
   error: Undeliverable,
-  { from }: Reference,
-  { secrets }: Scope,
+  { from }: TemplateReference,
+  { secrets }: TemplateScope,
 ): Undeliverable {
   const item = error.blame.paths.find(
     (path) => isAtOrBelow(path, from) && secrets.get(path)?.kind !== 'closed',
@@ -411,7 +420,7 @@ function keepingItems(
   return new Undeliverable(withAdvice(error, advice), blame)
 }
 
-function demandOf(form: string, from: Reference): FileInput['as'] {
+function demandOf(form: string, from: TemplateReference): FileInput['as'] {
   if (from.keys.length > 0) return 'any'
   if (isPrefix(from)) {
     if (form === 'line' || form === 'text' || form === 'json') return 'any'
@@ -422,7 +431,7 @@ function demandOf(form: string, from: Reference): FileInput['as'] {
   return form === 'tree' || form === 'yaml' ? 'any' : 'value'
 }
 
-function losesNesting(from: Reference, value: Json | undefined): boolean {
+function losesNesting(from: TemplateReference, value: Json | undefined): boolean {
   return isPrefix(from) && Object.keys(value ?? {}).some((name) => name.includes('/'))
 }
 
@@ -440,19 +449,19 @@ function inForm(value: Json, form: Form): string | undefined {
 }
 
 /** Returns one value on one line, unless the format quotes a line break as itself. */
-function valueIn(form: Escape, { value, tree }: Found): string {
+function valueIn(form: Escape, { value, tree }: FoundInScope): string {
   const format = form === 'tree' ? 'json' : form
   return tree === undefined ? quotedFor(format, value) : quotedTreeFor(format, tree)
 }
 
 /** Returns a whole file without its last line break, which the tag's own line has. */
-function prefixIn(form: Escape, prefix: string, { values, secrets }: Scope): string {
+function prefixIn(form: Escape, prefix: string, { values, secrets }: TemplateScope): string {
   const format = form === 'tree' ? 'json' : form === 'shell' ? 'env' : form
   return String(deliver({ from: prefix, as: format }, values, secrets)).replace(/\n$/, '')
 }
 
 /** The rule of `{{ if PATH }}`. A setting that came from a `.env` file or a prompt is a text, also if it says "false". */
-function isOn(found: Found | undefined): boolean {
+function isOn(found: FoundInScope | undefined): boolean {
   const value = found?.value ?? null
   if (typeof value === 'object') return Object.keys(value ?? {}).length > 0
   return !/^(?:false|no?|off|none|null|disabled?|0+(?:\.0+)?|)$/i.test(String(value).trim())

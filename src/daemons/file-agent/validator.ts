@@ -6,16 +6,16 @@ import { sha256Hex } from '../../core/signing/index.js'
 import { cleanLines, shortened } from '../output-text.js'
 import { inFolder, quotesKey, runCommand, variablesFor, type CommandRun } from '../sandbox/index.js'
 import type { InstallerOptions } from './installer.js'
-import type { Configuration } from './memory.js'
-import type { Check } from './read-plan.js'
+import type { InstalledConfiguration } from './memory.js'
+import type { PlannedCheck } from './read-plan.js'
 import { contentOf, type RenderedFile } from './render-files.js'
 
 const outputBytesMax = 600
 
 type Options = Pick<InstallerOptions, 'plan' | 'memory' | 'variables'>
 
-export interface Objection {
-  /** The kind of fault that it is for the unit. */
+export interface ValidatorObjection {
+  /** The kind of fault that it is for the replica. */
   readonly kind: 'vague' | 'broken check'
   /** True if the command did not get to check the files, so that no value is to blame. */
   readonly isTrouble: boolean
@@ -26,11 +26,11 @@ export interface Objection {
 }
 
 export class Validator {
-  readonly #check: Check
+  readonly #check: PlannedCheck
   readonly #options: Options
   readonly #runs = new Map<string, CommandRun>()
 
-  constructor(check: Check, options: Options) {
+  constructor(check: PlannedCheck, options: Options) {
     this.#check = check
     this.#options = options
   }
@@ -42,8 +42,8 @@ export class Validator {
 
   async objectTo(
     files: readonly RenderedFile[],
-    values: Configuration['values'],
-  ): Promise<Objection | null> {
+    values: InstalledConfiguration['values'],
+  ): Promise<ValidatorObjection | null> {
     const { plan, memory } = this.#options
     const contents = files.map(contentOf)
     const found = await Promise.all(files.map(({ to }) => readFile(to).catch(() => null)))

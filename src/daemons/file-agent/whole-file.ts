@@ -15,7 +15,7 @@ import {
 } from '../../domain/formats/index.js'
 import { deliver, settingsIn, Undeliverable } from '../../domain/formats/settings/deliver.js'
 import { joinedTreeOf } from '../../domain/formats/settings/several-prefixes.js'
-import type { Values } from './template-scope.js'
+import type { TemplateValues } from './template-scope.js'
 import type { Template } from './template.js'
 
 export interface WholeFile {
@@ -60,7 +60,7 @@ export function wholeFile(file: WholeFile): Template {
   }
 }
 
-function locateLines(file: WholeFile, all: Values): readonly FindingPlace[] {
+function locateLines(file: WholeFile, all: TemplateValues): readonly FindingPlace[] {
   const format = formatFor(file, all)
   const values = settingsIn({ ...file, as: format }, all)
   const tree = file.from.endsWith('/')
@@ -95,7 +95,7 @@ function locateLines(file: WholeFile, all: Values): readonly FindingPlace[] {
 function descend(
   from: string,
   place: readonly (string | number)[],
-  values: Values,
+  values: TemplateValues,
 ): { readonly path: string; readonly depth: number } {
   let [path, depth] = [from.replace(/\/$/, ''), 0]
   while ((!values.has(path) || isEmptyMapping(values.get(path))) && depth < place.length)
@@ -106,12 +106,12 @@ function descend(
 const isRead = (file: WholeFile, path: string): boolean =>
   path === file.from || (covers(placesOf(file), path) && !isLayoutPath(path))
 
-function formatFor({ from, to, format }: WholeFile, values: Values): SettingsFormat {
+function formatFor({ from, to, format }: WholeFile, values: TemplateValues): SettingsFormat {
   const isText = typeof values.get(from) === 'string'
   return format ?? (isText ? undefined : formatOf(to)) ?? 'text'
 }
 
-function refuseUnset(file: WholeFile, values: Values): void {
+function refuseUnset(file: WholeFile, values: TemplateValues): void {
   const paths = placesOf(file)
   if (file.allowEmpty || [...values.keys()].some((path) => isRead(file, path))) return
   const next =

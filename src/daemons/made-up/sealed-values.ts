@@ -2,7 +2,7 @@
 import { isSealedBinary, isSealedJson, listOfPart } from '../../core/approval/index.js'
 import { sealedSetting } from '../../client/api/secrets/sealed-mark.js'
 import type { OpenedValues } from '../../client/api/secrets/secret-opener.js'
-import type { Secret } from '../../domain/formats/settings/deliver.js'
+import type { GuardedSecret } from '../../domain/formats/settings/deliver.js'
 import type { Json } from '../../core/signing/index.js'
 import { withMadeUpKey } from './certificates.js'
 import { credentialContent, credentialKindOf, wordsOf } from './credentials.js'
@@ -16,7 +16,7 @@ export interface SecretStandIns extends OpenedValues {
 
 export function withSecretStandIns(stored: ReadonlyMap<string, Json>): SecretStandIns {
   const values = new Map(stored)
-  const secrets = new Map<string, Secret>()
+  const secrets = new Map<string, GuardedSecret>()
   const opaque: string[] = []
   let hasKey = false
   for (const [path, value] of stored) {

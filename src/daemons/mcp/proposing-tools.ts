@@ -50,7 +50,7 @@ import { forecastTexts, stageText } from '../../domain/rollouts/words/index.js'
 import { timeText } from '../../base/time-text.js'
 import { notSecretParameter, refuseSecretTexts, type FalseAlarms } from './false-alarms.js'
 import { changeArgument } from './reading-tools.js'
-import { defineTool, type Caller, type Tool } from './tool.js'
+import { defineTool, type ToolCaller, type Tool } from './tool.js'
 import {
   changeOf,
   describedDiff,
@@ -58,7 +58,7 @@ import {
   approvalsJson,
   summaryOf,
   type SeenRevisions,
-  type Wording,
+  type McpWording,
 } from './views.js'
 import { standingText, stepsTexts } from '../../domain/governance/index.js'
 
@@ -120,7 +120,7 @@ export function proposingTools(
   client: CountersignClient,
   agent: Agent,
   shown: SeenRevisions,
-  wording: Wording,
+  wording: McpWording,
 ): readonly Tool[] {
   const { person, signer, model } = agent
   const provenance = {
@@ -247,7 +247,7 @@ export function proposingTools(
     })
   }
 
-  async function compose(given: ProposalArguments, caller: Caller) {
+  async function compose(given: ProposalArguments, caller: ToolCaller) {
     refuseSecretTexts({ title: given.title, reason: given.reason }, given)
     const { clusterId } = await access.cluster()
     const author = { clusterId, person, keyId: signer.keyId, rate, isAccepted, previewUse }
@@ -281,7 +281,7 @@ export function proposingTools(
     return (await previewMessage(client, draft, signer)).result.kind === 'accepted'
   }
 
-  async function preview(given: ProposalArguments, caller: Caller): Promise<JsonObject> {
+  async function preview(given: ProposalArguments, caller: ToolCaller): Promise<JsonObject> {
     const { message, reviewed, use, remarks } = await compose(given, caller)
     const { value } = await askPreview(client, message, signer)
     const { result, rules, explanation, risk } = value
@@ -313,7 +313,7 @@ export function proposingTools(
     }
   }
 
-  async function propose(given: ProposalArguments, caller: Caller): Promise<JsonObject> {
+  async function propose(given: ProposalArguments, caller: ToolCaller): Promise<JsonObject> {
     const { message, reviewed, isRewrite, remarks } = await compose(given, caller)
     shown.refuseMoved(message.body, reviewed.diff)
     if (isRewrite !== true) refuseUnchanged(reviewed.diff)

@@ -11,7 +11,7 @@ import {
   adoptionIfKnown,
   findChangeId,
   readChange,
-  readUnits,
+  readReplicas,
   type ClusterAccess,
   readTemporaryValues,
   temporaryChangeText,
@@ -23,9 +23,9 @@ import {
   changeOf,
   plainContent,
   summaryOf,
-  unitsOf,
+  replicasOf,
   type SeenRevisions,
-  type Wording,
+  type McpWording,
 } from './views.js'
 
 export const changeArgument = {
@@ -45,7 +45,7 @@ export function readingTools(
   access: ClusterAccess,
   client: CountersignClient,
   shown: SeenRevisions,
-  wording: Wording,
+  wording: McpWording,
 ): readonly Tool[] {
   return [
     defineTool<{ readonly path: string; readonly limit: number }>({
@@ -123,7 +123,7 @@ export function readingTools(
       needs: ['change'],
       async run({ change }) {
         const found = await readChange(access, client, change)
-        return changeOf({ ...found, ...(await readUnits(client, found.change)) }, wording)
+        return changeOf({ ...found, ...(await readReplicas(client, found.change)) }, wording)
       },
     }),
     defineTool<{ readonly path: string; readonly limit: number }>({
@@ -216,7 +216,7 @@ export function evidenceTools(access: ClusterAccess, client: CountersignClient):
             return { ...seen, ...(failed.length > 0 && { failedUnits: failed }) }
           }),
           ...definedFields({ recovered: recoveredText(value) }),
-          ...(adoption !== undefined && adoption.units > 0 && { units: unitsOf(adoption) }),
+          ...(adoption !== undefined && adoption.units > 0 && { units: replicasOf(adoption) }),
           ...(obstacle !== '' && { staysBecause: plainWords(obstacle) }),
         }
       },

@@ -26,7 +26,7 @@ export type Explain = (error: CountersignError) => {
   readonly next: string
 }
 
-export interface Caller {
+export interface ToolCaller {
   /** The name that the client gives itself. */
   readonly name: string
   readonly signal: AbortSignal
@@ -36,7 +36,7 @@ export interface Caller {
 export interface Tool {
   readonly description: ToolDescription
   /** Never rejects. An error is returned as a result, so that the model can correct its call. */
-  readonly call: (given: Json, caller: Caller) => Promise<ToolResult>
+  readonly call: (given: Json, caller: ToolCaller) => Promise<ToolResult>
 }
 
 interface Definition<Arguments> extends Pick<ToolDescription, 'name' | 'title' | 'description'> {
@@ -48,7 +48,7 @@ interface Definition<Arguments> extends Pick<ToolDescription, 'name' | 'title' |
   readonly needs?: readonly string[]
   /** Set if the tool writes to the log. */
   readonly signs?: true
-  readonly run: (given: Arguments, caller: Caller) => Promise<JsonObject>
+  readonly run: (given: Arguments, caller: ToolCaller) => Promise<JsonObject>
 }
 
 /** `Arguments` is the type of the input that passes the schema. */

@@ -18,7 +18,7 @@ import {
 import {
   adoptionText,
   forecastTexts,
-  isExplainedByUnits,
+  isExplainedByReplicas,
   requestFindingText,
   requestRows,
 } from '../../domain/rollouts/words/index.js'
@@ -61,12 +61,12 @@ import type {
   RiskReportView,
 } from '../../domain/queries/index.js'
 import type { WrittenPath } from '../../core/state-machine/index.js'
-import type { OpenChange, Reviewed, UnitsOfChange } from '../../client/changes/index.js'
+import type { OpenChange, Reviewed, ReplicasOfChange } from '../../client/changes/index.js'
 import { timeText } from '../../base/time-text.js'
 import { previousView, releaseView } from './release-view.js'
 
 /** Words parts of a change. The command supplies this, so that a model reads the same sentences as people. */
-export interface Wording {
+export interface McpWording {
   readonly terms: (reviewed: Reviewed) => readonly string[]
   readonly rollback: (change: ChangeView) => readonly string[]
 }
@@ -177,7 +177,7 @@ export function approvalsJson({
   }
 }
 
-export function unitsOf(adoption: Adoption): JsonObject {
+export function replicasOf(adoption: Adoption): JsonObject {
   return {
     [adoption.of === 'change' ? 'isLive' : 'hasOldValues']: adoption.isComplete,
     text: adoptionText(adoption, timeText),
@@ -198,24 +198,24 @@ export function unitsOf(adoption: Adoption): JsonObject {
 
 function sourcesOf({ change: { sources = [] }, sourceUnits }: OpenChange): readonly Json[] {
   return sources.map((source) => {
-    const units = sourceUnits?.find(({ changeId }) => changeId === source.changeId)
+    const replicas = sourceUnits?.find(({ changeId }) => changeId === source.changeId)
     const record = stoodSentences(source, timeText).join(' ')
     return {
       change: source.changeId,
       title: source.title,
       record,
-      ...(units && { units: unitsOf(units) }),
+      ...(replicas && { units: replicasOf(replicas) }),
     }
   })
 }
 
-export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): JsonObject {
+export function changeOf(found: OpenChange & ReplicasOfChange, wording: McpWording): JsonObject {
   const { change, opened, reviewed, moved, adoption, recovered, previous = [] } = found
   const { explanation, closed, decisions } = change
   const isWaiting = isOpen(change)
   const why = whyRulesApply(change)
   const isStaged = change.state === 'ACTIVE' && change.rollout !== undefined
-  const holds = isStaged ? explanation.blocked.filter((hold) => !isExplainedByUnits(hold)) : []
+  const holds = isStaged ? explanation.blocked.filter((hold) => !isExplainedByReplicas(hold)) : []
   return {
     ...summaryOf(change),
     ...trialsOf(change),
@@ -253,7 +253,7 @@ export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): J
       activeSince: timeText(change.activation.at),
       atRevision: change.activation.index,
     }),
-    ...(adoption !== undefined && { units: unitsOf(adoption) }),
+    ...(adoption !== undefined && { units: replicasOf(adoption) }),
     ...definedFields({ recovered, revokedKey: revokedKeyText(change) }),
     ...definedFields({ warnings: change.warnings, timing: timingText(change) }),
     ...(change.forecast && { watchedBy: forecastTexts(change) }),
@@ -401,7 +401,7 @@ function nextStepOf(change: ChangeView, adoption: Adoption | undefined): string 
       ? 'It was temporary and has ended. That is no incident, and there is nothing left to do.'
       : 'It has ended, but some of its values could not be undone: see temporary. Tell people.'
   }
-  // The nodes advise a waiver only if evidence is missing, and not if units show harm.
+  // The nodes advise a waiver only if evidence is missing, and not if replicas show harm.
   const waiving = adoption?.nextSteps?.find((step) => step.endsWith(rolloutCommand('waiver', id)))
   const steering = steeringAdvice(change) ?? (waiving && rolloutAdvice('waiver', id))
   if (steering !== undefined) return `It waits for people. ${steering}`

@@ -2,14 +2,14 @@
 import type { Json } from '../../core/signing/index.js'
 import type { Evaluated, Evaluator, User } from '../../domain/flags/index.js'
 
-export interface Answer {
+export interface OfrepAnswer {
   readonly isError: boolean
   readonly json: string
 }
 
-export type ServedFlag = (user: User) => Answer
+export type ServedFlag = (user: User) => OfrepAnswer
 
-export interface Wording {
+export interface OfrepWording {
   /** Its numbers are floats, also the whole ones. Java and Python take no `1` for a float, and no `1.0` for an integer. */
   readonly isFloat: boolean
   /** Replaces a result that the caller must not see. */
@@ -18,8 +18,8 @@ export interface Wording {
 
 const openingOf = (key: string): string => `{"key":${JSON.stringify(key)},`
 
-export function servedFlagOf(key: string, evaluate: Evaluator, wording: Wording): ServedFlag {
-  const known = new Map<string, Map<string | null, Answer>>()
+export function servedFlagOf(key: string, evaluate: Evaluator, wording: OfrepWording): ServedFlag {
+  const known = new Map<string, Map<string | null, OfrepAnswer>>()
   return (user) => {
     const found = evaluate(user)
     const cause = found.kind === 'value' ? found.reason : found.code
@@ -27,7 +27,10 @@ export function servedFlagOf(key: string, evaluate: Evaluator, wording: Wording)
     const earlier = known.get(cause)?.get(variant)
     if (earlier !== undefined) return earlier
     const answer = answerOf(key, wording.shown(found), wording.isFloat)
-    known.set(cause, (known.get(cause) ?? new Map<string | null, Answer>()).set(variant, answer))
+    known.set(
+      cause,
+      (known.get(cause) ?? new Map<string | null, OfrepAnswer>()).set(variant, answer),
+    )
     return answer
   }
 }
@@ -41,7 +44,7 @@ export function spelledAs(spelled: string, key: string, flag: ServedFlag): Serve
   }
 }
 
-function answerOf(key: string, found: Evaluated, isFloat: boolean): Answer {
+function answerOf(key: string, found: Evaluated, isFloat: boolean): OfrepAnswer {
   if (found.kind === 'error') {
     const json = JSON.stringify({ key, errorCode: found.code, errorDetails: found.why })
     return { isError: true, json }

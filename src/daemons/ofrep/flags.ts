@@ -11,7 +11,7 @@ import {
   publicFlagsFolder,
   type Evaluated,
 } from '../../domain/flags/index.js'
-import { servedFlagOf, spelledAs, type ServedFlag, type Wording } from './answers.js'
+import { servedFlagOf, spelledAs, type ServedFlag, type OfrepWording } from './answers.js'
 
 export interface Flags {
   /** `key` may be escaped as in a path. */
@@ -54,7 +54,7 @@ function serve(
   config: LiveConfig,
   key: string,
   flag: Json,
-  shown: Wording['shown'] = (found) => found,
+  shown: OfrepWording['shown'] = (found) => found,
 ): ServedFlag {
   return servedFlagOf(key, evaluatorOf(key, flag), { isFloat: isFloat(config, key, flag), shown })
 }

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { CountersignError } from '../../base/errors.js'
 import { timeSlices } from '../../base/time-slices.js'
-import { User, type Context } from '../../domain/flags/index.js'
+import { User, type UserContext } from '../../domain/flags/index.js'
 import {
   answerError,
   eventStreamType,
@@ -31,7 +31,7 @@ interface OfrepOptions {
   readonly streamOf: (prefix: string) => string
   readonly events: FlagEvents
   /** Gets the context of each request. */
-  readonly noteUser?: (context: Context) => void
+  readonly noteUser?: (context: UserContext) => void
   readonly unexpected: (error: CountersignError) => void
 }
 

@@ -6,17 +6,17 @@ import { prefixesIn } from '../../base/prefixes.js'
 import { valueOf, type CountersignClient, type OpenedRevision } from '../../client/api/index.js'
 import { afterEndText, type PendingEnd } from '../../domain/queries/index.js'
 import type { Json } from '../../core/signing/index.js'
-import { rememberedRange, type Reading } from '../file-agent/index.js'
-import { written, writtenBy, type Values } from './open-change.js'
+import { rememberedRange, type LayoutsReading } from '../file-agent/index.js'
+import { written, writtenBy, type RunnerValues } from './open-change.js'
 
 export interface LaterValues {
   readonly when: string
   /** False if the change may never meet them: it ends first, or people ratify an emergency. */
   readonly isCertain: boolean
   /** They lack the change, and have what is left of those that it depends on. */
-  readonly values: Values
+  readonly values: RunnerValues
   /** Set if the change brings an end forward: what that leaves. */
-  readonly afterOwnEnd?: Values
+  readonly afterOwnEnd?: RunnerValues
 }
 
 interface End extends Omit<PendingEnd, 'returns'> {
@@ -26,8 +26,8 @@ interface End extends Omit<PendingEnd, 'returns'> {
 
 export async function readLaterValues(
   client: CountersignClient,
-  reading: Reading,
-  active: Values,
+  reading: LayoutsReading,
+  active: RunnerValues,
   {
     opened,
     earlier,
@@ -43,7 +43,7 @@ export async function readLaterValues(
   const ends = [...(await readEnds(client, reading, active)), ...planned].sort(
     (a, b) => timeOf(a) - timeOf(b),
   )
-  const after = (over: readonly End[]): Values => {
+  const after = (over: readonly End[]): RunnerValues => {
     const values = new Map(active)
     for (const [path, value] of over.flatMap(({ returning }) => returning)) {
       if (value === undefined) values.delete(path)
@@ -81,7 +81,7 @@ export async function readLaterValues(
 
 function readAmong<Write extends { readonly path: string }>(
   writes: readonly Write[],
-  { reads }: Reading,
+  { reads }: LayoutsReading,
 ): readonly Write[] {
   return writes.filter(
     ({ path }) =>
@@ -91,8 +91,8 @@ function readAmong<Write extends { readonly path: string }>(
 
 async function readEnds(
   client: CountersignClient,
-  reading: Reading,
-  active: Values,
+  reading: LayoutsReading,
+  active: RunnerValues,
 ): Promise<readonly End[]> {
   // Under the common folder of several prefixes, the ends of other services would use up the limit.
   const lists = await mapInGroups(prefixesIn(rememberedRange(reading, active)), (endsUnder) =>

@@ -2,11 +2,11 @@
 import { Backoff, pause } from '../../base/backoff.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { Schedule, type Job, type Pace } from './schedule.js'
+import { Schedule, type RunnerJob, type RunnerPace } from './schedule.js'
 
 /** Checks are one kind of job, and trials the other. */
-export interface JobKind<Due extends Job> {
-  readonly pace: Pace
+export interface JobKind<Due extends RunnerJob> {
+  readonly pace: RunnerPace
   /** Asks the cluster what is due. The signal aborts when the answer is no longer wanted. */
   ask(progress: Progress<Due>, signal: AbortSignal): Promise<DueJobs<Due>>
   /** Resolves when it has signed a result. The signal aborts if the change is closed or revised. */
@@ -43,7 +43,7 @@ interface Run {
 }
 
 /** Runs until the signal aborts and the last job has ended. */
-export async function runJobs<Due extends Job>(
+export async function runJobs<Due extends RunnerJob>(
   kind: JobKind<Due>,
   signal: AbortSignal,
 ): Promise<void> {

@@ -11,7 +11,7 @@ import {
 import { openChange } from '../../domain/review/index.js'
 import type { Json } from '../../core/signing/index.js'
 
-export type Values = ReadonlyMap<string, Json>
+export type RunnerValues = ReadonlyMap<string, Json>
 
 type ChangeWithAwaited = ReturnType<typeof openChange> & {
   /** The open changes that must take effect first, each after those that it waits for itself. */
@@ -41,7 +41,11 @@ export async function openWithAwaited(
 }
 
 /** Returns the values after `ops`, which are those of the change, of its rollback plan or of one of its choices. */
-export function written(values: Values, opened: OpenedRevision, ops: ProposeBody['ops']): Values {
+export function written(
+  values: RunnerValues,
+  opened: OpenedRevision,
+  ops: ProposeBody['ops'],
+): RunnerValues {
   const result = new Map(values)
   for (const { path: at, after, missing } of diffOps({ ...opened, ops }, { entries: new Map() })) {
     if (missing !== undefined) {
@@ -53,5 +57,5 @@ export function written(values: Values, opened: OpenedRevision, ops: ProposeBody
   return result
 }
 
-export const writtenBy = (changes: readonly OpenedRevision[], values: Values): Values =>
+export const writtenBy = (changes: readonly OpenedRevision[], values: RunnerValues): RunnerValues =>
   changes.reduce((now, each) => written(now, each, each.body.ops), values)

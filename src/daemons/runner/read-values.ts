@@ -9,12 +9,12 @@ import {
 import { failure } from '../../base/failures.js'
 import { valueOf, type CountersignClient } from '../../client/api/index.js'
 import type { Json } from '../../core/signing/index.js'
-import { rangeWithLayouts, type Reading } from '../file-agent/index.js'
+import { rangeWithLayouts, type LayoutsReading } from '../file-agent/index.js'
 
-/** Reads the latest writes, also those of a rollout in progress, because every unit will get them. */
+/** Reads the latest writes, also those of a rollout in progress, because every replica will get them. */
 export async function readLatestValues(
   client: CountersignClient,
-  reading: Reading,
+  reading: LayoutsReading,
   person: string,
 ): Promise<ReadonlyMap<string, Json>> {
   await refuseHidden(client, reading.reads, person)

@@ -2,7 +2,7 @@
 import { limits, standingWrittenBy } from '../../core/approval/index.js'
 import type { OpenedRevision } from '../../client/api/index.js'
 import { writeFinding, type ReportedFinding } from '../../domain/checks/index.js'
-import type { Reading } from '../file-agent/index.js'
+import type { LayoutsReading } from '../file-agent/index.js'
 import { coveringPaths } from './read-values.js'
 
 interface Coverage {
@@ -15,7 +15,7 @@ interface Coverage {
 /** Says what a result holds for. A pass has tried every variant of the revision. */
 export function coverageOf(
   { body, contentDigest }: OpenedRevision,
-  { reads }: Reading,
+  { reads }: LayoutsReading,
   hasPassed: boolean,
 ): Coverage {
   return {

@@ -19,9 +19,9 @@ interface Tried extends TriedRevision {
 }
 
 /** One revision of an open change that lacks a current result. */
-export type Job = Pick<DueTrial, 'changeId' | 'revision' | 'author'> & Partial<DueTrial>
+export type RunnerJob = Pick<DueTrial, 'changeId' | 'revision' | 'author'> & Partial<DueTrial>
 
-export interface Pace {
+export interface RunnerPace {
   readonly parallel: number
   /** The wait after a job has broken off. It doubles each time. */
   readonly retryMs: number
@@ -30,7 +30,7 @@ export interface Pace {
 }
 
 export class Schedule {
-  readonly #pace: Pace
+  readonly #pace: RunnerPace
   /** By change id, the most recent last. */
   readonly #tried = new Map<string, Tried>()
   /** The authors of the jobs so far, the most recent last. */
@@ -38,7 +38,7 @@ export class Schedule {
   /** When each account will have rested for all of its jobs. */
   readonly #restedAtMs = new Map<string, number>()
 
-  constructor(pace: Pace) {
+  constructor(pace: RunnerPace) {
     this.#pace = pace
   }
 
@@ -49,10 +49,10 @@ export class Schedule {
   }
 
   /** Returns the job to start now, or the time until one more is ready. */
-  next<Due extends Job>(
+  next<Due extends RunnerJob>(
     due: readonly Due[],
     nowMs: number,
-    running: readonly Job[] = [],
+    running: readonly RunnerJob[] = [],
   ): { readonly job: Due } | { readonly waitMs: number } {
     const { parallel, isRationed } = this.#pace
     if (running.length >= parallel) return { waitMs: Infinity }
@@ -80,7 +80,7 @@ export class Schedule {
   }
 
   ended(
-    job: Job,
+    job: RunnerJob,
     run: { readonly beganAtMs: number; readonly endedAtMs: number; readonly isTrouble: boolean },
   ): void {
     const { changeId, revision, reason } = job
@@ -104,7 +104,7 @@ export class Schedule {
     if (this.#tried.size > rememberedMax) this.#tried.delete(oldest)
   }
 
-  #mostUrgent<Due extends Job>(ready: Due[]): Due[] {
+  #mostUrgent<Due extends RunnerJob>(ready: Due[]): Due[] {
     const untried = ready.filter(
       ({ changeId, reason }) => reason === 'missing' && !this.#tried.has(changeId),
     )
@@ -119,7 +119,7 @@ export class Schedule {
     return ranks.find(({ length }) => length > 0) ?? ready
   }
 
-  #notBeforeMs(job: Job): number {
+  #notBeforeMs(job: RunnerJob): number {
     const restedAtMs = this.#restedAtMs.get(this.#accountOf(job)) ?? 0
     const allowedAtMs = this.#pace.isRationed ? restedAtMs - (restFactor - 1) * busyMsMax : 0
     const troubleMs = { minMs: this.#pace.retryMs, maxMs: retryMsMax }
@@ -134,7 +134,7 @@ export class Schedule {
   }
 
   /** Repeats have accounts of their own, so that a busy prefix does not use up the time for new proposals. */
-  #accountOf({ changeId, author, reason, isEmergency, isRequired }: Job): string {
+  #accountOf({ changeId, author, reason, isEmergency, isRequired }: RunnerJob): string {
     if (reason !== 'missing' || this.#tried.has(changeId))
       return isRequired ? 'required repeats' : 'other repeats'
     return isEmergency ? `emergencies of ${author}` : author

@@ -3,15 +3,15 @@ import { isDeepStrictEqual } from 'node:util'
 import { isAtOrBelow, type CheckOutcome, type Op } from '../../core/approval/index.js'
 import type { OpenedRevision } from '../../client/api/index.js'
 import { choiceName, choicesToTry } from '../../domain/risk/index.js'
-import type { Reading } from '../file-agent/index.js'
+import type { LayoutsReading } from '../file-agent/index.js'
 import type { LaterValues } from './later-values.js'
-import { written, writtenBy, type Values } from './open-change.js'
+import { written, writtenBy, type RunnerValues } from './open-change.js'
 
-export interface Subject {
+export interface VariantSubject {
   readonly opened: OpenedRevision
   /** The open changes that it depends on, in the order in which they would take effect. */
   readonly earlier: readonly OpenedRevision[]
-  readonly active: Values
+  readonly active: RunnerValues
   readonly later: readonly LaterValues[]
 }
 
@@ -20,9 +20,9 @@ export interface Variant {
   readonly name: string
   /** Set for the values after a pending end. */
   readonly when?: string
-  readonly values: Values
+  readonly values: RunnerValues
   /** The values that these would replace. */
-  readonly before: Values
+  readonly before: RunnerValues
 }
 
 export interface TriedWrites<Result> {
@@ -42,13 +42,13 @@ type Tried<Result> =
   | { readonly kind: 'choices'; readonly choices: readonly TriedWrites<Result>[] }
   | { readonly kind: 'too-many-choices' }
 
-export const isRead = ({ reads }: Reading, path: string): boolean =>
+export const isRead = ({ reads }: LayoutsReading, path: string): boolean =>
   reads.some((from) => isAtOrBelow(path, from))
 
 /** It stops at the first variant that keeps the revision from passing. */
 export async function tryVariants<Result extends { readonly outcome: CheckOutcome }>(
-  { opened, earlier, active, later }: Subject,
-  reading: Reading,
+  { opened, earlier, active, later }: VariantSubject,
+  reading: LayoutsReading,
   attempt: (variant: Variant) => Promise<Result>,
 ): Promise<Tried<Result>> {
   const { ops, rollback } = opened.body
@@ -60,7 +60,7 @@ export async function tryVariants<Result extends { readonly outcome: CheckOutcom
     now.outcome === 'pass' && fault?.isBlamed !== true
 
   async function tryWrites(name: string, writes: readonly Op[]): Promise<TriedWrites<Result>> {
-    const write = (values: Values): Values => written(values, opened, writes)
+    const write = (values: RunnerValues): RunnerValues => written(values, opened, writes)
     const after = write(before)
     const now = await attempt({ name, values: after, before })
     if (now.outcome !== 'pass') return { name, now }

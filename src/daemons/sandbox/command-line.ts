@@ -4,7 +4,7 @@ import { toolPath } from '../own-tools.js'
 import { driverSource } from './driver.js'
 import type { Mount } from './files/layout.js'
 import { isRoot, unusedId } from './files/names.js'
-import type { Allowance } from './limits/allowance.js'
+import type { SandboxAllowance } from './limits/allowance.js'
 import { descriptors, optionsOf, outerPaths, trialProfile } from './profiles.js'
 
 /** The programs that make a sandbox. */
@@ -27,7 +27,7 @@ export function commandLineOf(
   tools: Tools,
   mounts: readonly Mount[],
   addresses: readonly string[],
-  allowance: Allowance,
+  allowance: SandboxAllowance,
 ): string[] {
   const { outer, inner } = trialProfile(mounts, tools.installed)
   return [
@@ -47,7 +47,7 @@ export function commandLineOf(
 }
 
 /** This shell is process 1. It ends when the worker's end of `control` closes, and the kernel then ends all others. */
-function outerScriptOf(addresses: readonly string[], { diskBytes }: Allowance): string {
+function outerScriptOf(addresses: readonly string[], { diskBytes }: SandboxAllowance): string {
   const { control, info, usersMapped, filter } = descriptors
   const added = addresses
     .filter((one) => isIP(one) !== 0 && /^[\da-f.:]+$/i.test(one))
@@ -77,7 +77,7 @@ function outerScriptOf(addresses: readonly string[], { diskBytes }: Allowance): 
     read -r closed <&${control}`
 }
 
-function restraintsOf({ cores, threads, isIdle }: Allowance): string[] {
+function restraintsOf({ cores, threads, isIdle }: SandboxAllowance): string[] {
   return [
     `prlimit --nproc=${threads + spareThreads} --core=0 --nice=0 --rtprio=0 --msgqueue=0`,
     // Root without capabilities would still own root's files.

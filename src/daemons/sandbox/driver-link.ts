@@ -1,12 +1,12 @@
 /** Talks to the driver. A trial may take the driver over, so everything from it is bounded and checked. */
 import type { Readable, Writable } from 'node:stream'
 import { isObject, membersOf, textOf } from '../../base/unknown-json.js'
-import { textLengthMax, type Order } from './driver.js'
+import { textLengthMax, type DriverOrder } from './driver.js'
 import { attempt } from '../host-files.js'
 
 export type Result = Readonly<Record<string, unknown>>
 
-export interface Call {
+export interface DriverCall {
   readonly id: number
   readonly result: Promise<Result>
   readonly texts: { output: string; stdout: string }
@@ -22,7 +22,7 @@ export const boundedTextOf = (json: unknown): string => textOf(json).slice(0, te
 export class DriverLink {
   readonly #input: Writable
   readonly #waiting = new Map<unknown, (result: Result) => void>()
-  readonly #texts = new Map<unknown, Call['texts']>()
+  readonly #texts = new Map<unknown, DriverCall['texts']>()
   #lastId = 0
   #ending: Result | undefined
 
@@ -39,7 +39,7 @@ export class DriverLink {
     })
   }
 
-  call(order: Order): Call {
+  call(order: DriverOrder): DriverCall {
     const id = ++this.#lastId
     const texts = { output: '', stdout: '' }
     if (this.#ending !== undefined) return { id, texts, result: Promise.resolve(this.#ending) }

@@ -1,10 +1,10 @@
 /** The program inside the sandbox that starts commands and sends requests. It reads and writes lines of JSON. */
 import type { Socket } from 'node:net'
-import type { Command, ListenAddress } from './types.js'
+import type { SandboxCommand, ListenAddress } from './types.js'
 
-export type Order =
+export type DriverOrder =
   | { readonly kind: 'ping' }
-  | { readonly kind: 'start'; readonly command: Command }
+  | { readonly kind: 'start'; readonly command: SandboxCommand }
   | { readonly kind: 'kill'; readonly started: number }
   | { readonly kind: 'request'; readonly url: string }
   | { readonly kind: 'read'; readonly path: string }
@@ -47,7 +47,10 @@ function drive(lengthMax: number): void {
     return writer
   }
 
-  function start(id: number, { program, parameters, folder, variables }: Command): Promise<object> {
+  function start(
+    id: number,
+    { program, parameters, folder, variables }: SandboxCommand,
+  ): Promise<object> {
     const texts = { output: '', stdout: '' }
     const files = [`/.stdout-${id}`, `/.stderr-${id}`]
     fs.mkdirSync(folder, { recursive: true })
@@ -151,7 +154,7 @@ function drive(lengthMax: number): void {
     })
   }
 
-  async function obey(id: number, order: Order): Promise<object> {
+  async function obey(id: number, order: DriverOrder): Promise<object> {
     if (order.kind === 'start') return start(id, order.command)
     if (order.kind === 'request') return request(id, order.url)
     if (order.kind === 'read') return read(order.path)
@@ -171,7 +174,7 @@ function drive(lengthMax: number): void {
     .getBuiltinModule('node:readline')
     .createInterface(process.stdin)
     .on('line', (line) => {
-      const { id, order } = JSON.parse(line) as { id: number; order: Order }
+      const { id, order } = JSON.parse(line) as { id: number; order: DriverOrder }
       void obey(id, order)
         .catch((thrown: unknown) => {
           const { message, code } = thrown as NodeJS.ErrnoException

@@ -1,8 +1,8 @@
 /** Runs the commands of checks and trials, and bounds what they can reach, use and print (docs/reference/trials.md#isolation). */
 export type {
-  Answer,
-  Command,
-  Ending,
+  SandboxAnswer,
+  SandboxCommand,
+  SandboxEnding,
   HostView,
   Limit,
   Running,

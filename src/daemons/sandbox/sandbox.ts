@@ -4,18 +4,18 @@ import { definedFields } from '../../base/defined-fields.js'
 import { Bubblewrap } from './bubblewrap.js'
 import { commandLineOf, type Tools } from './command-line.js'
 import { boundedTextOf, DriverLink, type Result } from './driver-link.js'
-import type { Order } from './driver.js'
+import type { DriverOrder } from './driver.js'
 import { planFiles } from './files/file-plan.js'
-import type { FileTree } from './files/file-tree.js'
+import type { SandboxFileTree } from './files/file-tree.js'
 import { layoutOf, writeLayout } from './files/layout.js'
-import { allowanceOf, type Allowance } from './limits/allowance.js'
+import { allowanceOf, type SandboxAllowance } from './limits/allowance.js'
 import { listProcesses } from './limits/processes.js'
 import { watch, type Watcher } from './limits/watcher.js'
 import { relayConnections } from './relay.js'
 import type {
-  Answer,
-  Command,
-  Ending,
+  SandboxAnswer,
+  SandboxCommand,
+  SandboxEnding,
   Limit,
   ListenAddress,
   Running,
@@ -41,7 +41,7 @@ export async function openSandbox(isolation: ReadyIsolation, spec: SandboxSpec):
 
 export async function openWithFiles(
   tools: Tools,
-  tree: FileTree,
+  tree: SandboxFileTree,
   { addresses, memoryBytes, signal }: Pick<SandboxSpec, 'addresses' | 'memoryBytes' | 'signal'>,
 ): Promise<Sandbox> {
   signal.throwIfAborted()
@@ -89,7 +89,7 @@ class OpenSandbox implements Sandbox {
     })
   }
 
-  async begin(allowance: Allowance): Promise<void> {
+  async begin(allowance: SandboxAllowance): Promise<void> {
     if (!this.#hasEnded) {
       this.#watcher = watch(this.#box, allowance, (limit) => {
         this.#exceeded = limit
@@ -101,7 +101,7 @@ class OpenSandbox implements Sandbox {
     if (error !== undefined) throw new Error(boundedTextOf(error))
   }
 
-  start(command: Command): Running {
+  start(command: SandboxCommand): Running {
     const { id, result, texts } = this.#link.call({ kind: 'start', command })
     return {
       ended: result.then((ending) => {
@@ -115,7 +115,7 @@ class OpenSandbox implements Sandbox {
     }
   }
 
-  async request(url: URL, timeoutMs: number): Promise<Answer> {
+  async request(url: URL, timeoutMs: number): Promise<SandboxAnswer> {
     const { status, body, location, contentType, error } = await this.#ask(
       { kind: 'request', url: url.href },
       timeoutMs,
@@ -167,7 +167,7 @@ class OpenSandbox implements Sandbox {
     this.#box.end()
   }
 
-  #ask(order: Order, timeoutMs: number): Promise<Result> {
+  #ask(order: DriverOrder, timeoutMs: number): Promise<Result> {
     const { id, result } = this.#link.call(order)
     const deadline = performance.now() + timeoutMs
     const starvedBefore = this.starvedMs()
@@ -193,7 +193,7 @@ class OpenSandbox implements Sandbox {
 const optionalTextOf = (json: unknown): string | undefined =>
   typeof json === 'string' ? boundedTextOf(json) : undefined
 
-function endingOf({ code, signal, error }: Result): Ending {
+function endingOf({ code, signal, error }: Result): SandboxEnding {
   if (typeof code === 'number') return { code }
   return typeof signal === 'string' && /^SIG\w{1,12}$/.test(signal)
     ? { signal }

@@ -42,7 +42,7 @@ export interface SandboxSpec extends HostView {
   readonly signal: AbortSignal
 }
 
-export interface Command {
+export interface SandboxCommand {
   readonly program: string
   readonly parameters: readonly string[]
   readonly folder: string
@@ -50,18 +50,18 @@ export interface Command {
   readonly variables: Variables
 }
 
-export type Ending =
+export type SandboxEnding =
   { readonly code: number } | { readonly signal: string } | { readonly error: string }
 
 export interface Running {
-  readonly ended: Promise<Ending>
+  readonly ended: Promise<SandboxEnding>
   /** Both streams so far. Long output loses its middle. */
   output(): string
   stdout(): string
   kill(): void
 }
 
-export type Answer =
+export type SandboxAnswer =
   | {
       readonly status: number
       readonly body: string
@@ -73,9 +73,9 @@ export type Answer =
 export type Limit = 'memory' | 'processes' | 'disk'
 
 export interface Sandbox {
-  start(command: Command): Running
+  start(command: SandboxCommand): Running
   /** Sends a GET from inside. It accepts any certificate, and cuts a long body. */
-  request(url: URL, timeoutMs: number): Promise<Answer>
+  request(url: URL, timeoutMs: number): Promise<SandboxAnswer>
   /** Listens inside, and hands each connection out. It may be called once. */
   listen(address: ListenAddress, accept: (connection: Duplex) => void): Promise<void>
   /** Reads a regular file inside. A long one loses its middle. */

@@ -1,5 +1,5 @@
 /** The new requests of a program, and how our own health checks and scrapes are taken out of them. */
-import type { Meaning } from './families.js'
+import type { FamilyMeaning } from './families.js'
 
 export interface Totals {
   readonly count: number
@@ -8,7 +8,7 @@ export interface Totals {
 }
 
 /** The new requests of one series. */
-export interface Added extends Meaning {
+export interface Added extends FamilyMeaning {
   readonly count: number
   readonly meanMs: number | undefined
 }
@@ -17,7 +17,7 @@ export interface Added extends Meaning {
 export function addedBetween(
   before: Totals | undefined,
   now: Totals,
-  { isError, probes }: Meaning,
+  { isError, probes }: FamilyMeaning,
 ): Added | undefined {
   const count = now.count - (before?.count ?? 0)
   if (count <= 0) return undefined

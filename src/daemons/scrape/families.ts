@@ -12,7 +12,7 @@ export interface Family {
 /** Only the first one with requests is counted, because a program may count each request in several. */
 // prettier-ignore
 export const usualFamilies: readonly Family[] = [
-  // OpenTelemetry, by its stable conventions and by the earlier ones. Some exporters add no unit.
+  // OpenTelemetry, by its stable conventions and by the earlier ones. Some exporters add no replica.
   { name: 'http_server_request_duration_seconds' },
   { name: 'http_server_request_duration' },
   { name: 'http_server_duration_milliseconds', isInMs: true },
@@ -49,14 +49,14 @@ export interface OwnPaths {
   readonly scrapes: readonly string[]
 }
 
-export interface Meaning {
+export interface FamilyMeaning {
   /** Undefined if the labels do not say how the requests have ended. */
   readonly isError: boolean | undefined
   /** Its requests are our health checks, other probes, or none. With `maybe`, the labels do not tell. */
   readonly probes: 'checks' | 'others' | 'maybe' | 'none'
 }
 
-export const isOfProbes = ({ probes }: Meaning): boolean =>
+export const isOfProbes = ({ probes }: FamilyMeaning): boolean =>
   probes === 'checks' || probes === 'others'
 
 // prettier-ignore
@@ -72,7 +72,7 @@ const grpcFault = /^(unknown|deadline_?exceeded|unimplemented|internal|unavailab
 const methodLabels = ['method', 'http_method', 'http_request_method']
 
 /** Returns undefined for the requests that the program makes as a client. */
-export function meaningOf(labels: Labels, { check, scrapes }: OwnPaths): Meaning | undefined {
+export function meaningOf(labels: Labels, { check, scrapes }: OwnPaths): FamilyMeaning | undefined {
   if (isOfClient(labels)) return undefined
   const isError = isErrorBy(labels)
   const route = routeOf(labels) ?? ''

@@ -6,18 +6,18 @@ import {
   meaningOf,
   type Family,
   type Labels,
-  type Meaning,
+  type FamilyMeaning,
   type OwnPaths,
 } from './families.js'
 import { seriesMax } from './limits.js'
 
-export type Series = Totals & Meaning
+export type ScrapedSeries = Totals & FamilyMeaning
 
 export interface Page {
   readonly family: string
   /** By the text of their labels. */
-  readonly series: ReadonlyMap<string, Series>
-  readonly timer: ReadonlyMap<string, Series>
+  readonly series: ReadonlyMap<string, ScrapedSeries>
+  readonly timer: ReadonlyMap<string, ScrapedSeries>
   /** When the process that has answered began, if it says so. */
   readonly startedAt: number | undefined
 }
@@ -27,12 +27,12 @@ type Samples = ReadonlyMap<string, ReadonlyMap<string, number>>
 
 const startMetric = 'process_start_time_seconds'
 
-export class PageReader {
+export class MetricsPageReader {
   readonly #families: readonly Family[]
   readonly #ownPaths: OwnPaths
   /** Most of a page is buckets and other metrics, which are never parsed. */
   readonly #wanted: RegExp
-  readonly #meanings = new Map<string, Meaning | 'of a client'>()
+  readonly #meanings = new Map<string, FamilyMeaning | 'of a client'>()
 
   constructor(families: readonly Family[], ownPaths: OwnPaths) {
     this.#families = families
@@ -75,9 +75,9 @@ export class PageReader {
     samples: Samples,
     name: string,
     isInMs: boolean,
-    isWanted: (series: Series) => boolean,
-  ): ReadonlyMap<string, Series> {
-    const found = new Map<string, Series>()
+    isWanted: (series: ScrapedSeries) => boolean,
+  ): ReadonlyMap<string, ScrapedSeries> {
+    const found = new Map<string, ScrapedSeries>()
     for (const [labels, count] of samples.get(`${name}_count`) ?? samples.get(name) ?? []) {
       const meaning =
         this.#meanings.get(labels) ?? meaningOf(labelsIn(labels), this.#ownPaths) ?? 'of a client'

@@ -1,8 +1,8 @@
 /** Decides when and where a program's metrics are read. It acts only after a health check has passed, and has no timer. */
 import type { RequestCounter } from '../../client/replica/index.js'
 import type { Family, OwnPaths } from './families.js'
-import type { Page, PageReader } from './page-reader.js'
-import { firstPages, Tally } from './tally.js'
+import type { Page, MetricsPageReader } from './page-reader.js'
+import { firstPages, RequestTally } from './tally.js'
 
 /** So it scrapes after every second health check. */
 const everyMs = 1_500
@@ -17,7 +17,7 @@ const emptyPauseMs = 10_000
 
 /** What is known about one run of the program. */
 interface Run {
-  readonly tally: Tally
+  readonly tally: RequestTally
   readonly probes: { scrapes: number; checks: number }
   dueMs: number
   /** Scrapes in a row that found no requests. */
@@ -39,7 +39,7 @@ interface Parts {
 
 export class Scraper {
   readonly #parts: Parts
-  #reader: PageReader | undefined
+  #reader: MetricsPageReader | undefined
   /** Where the program last had metrics. */
   #found: URL | undefined
   #run: Run | undefined
@@ -58,7 +58,7 @@ export class Scraper {
   }
 
   beginRun(): void {
-    const tally = new Tally(this.#parts.counter)
+    const tally = new RequestTally(this.#parts.counter)
     this.#run = { tally, probes: { scrapes: 0, checks: 0 }, dueMs: -Infinity, vain: 0 }
   }
 
@@ -126,9 +126,9 @@ export class Scraper {
   }
 
   /** A program without metrics does not pay for the parser. */
-  async #newReader(): Promise<PageReader> {
+  async #newReader(): Promise<MetricsPageReader> {
     const { families, ownPaths } = this.#parts
-    const { PageReader } = await import('./page-reader.js')
-    return new PageReader(families, ownPaths)
+    const { MetricsPageReader } = await import('./page-reader.js')
+    return new MetricsPageReader(families, ownPaths)
   }
 }

@@ -18,12 +18,12 @@ const distrust = 6
 const missesMax = 3
 
 /** The requests that we have made ourselves since the page before. */
-export interface Probes {
+export interface ProbeCounts {
   readonly scrapes: number
   readonly checks: number
 }
 
-export class Tally {
+export class RequestTally {
   readonly #counter: RequestCounter
   #last: Page | undefined
   #fitting = 0
@@ -48,7 +48,7 @@ export class Tally {
     this.#last = undefined
   }
 
-  take(page: Page, probes: Probes): void {
+  take(page: Page, probes: ProbeCounts): void {
     const last = this.#last
     this.#last = page
     if (last !== undefined && !follows(page, last)) {
@@ -63,9 +63,9 @@ export class Tally {
     this.#fitting += 1
   }
 
-  #withoutProbes(added: readonly Added[], probes: Probes): readonly Added[] {
+  #withoutProbes(added: readonly Added[], probes: ProbeCounts): readonly Added[] {
     const mixed = mixedIn(added)
-    const kinds: readonly (keyof Probes)[] = hasCheckRoute(added)
+    const kinds: readonly (keyof ProbeCounts)[] = hasCheckRoute(added)
       ? ['scrapes']
       : ['scrapes', 'checks']
     let own = 0

@@ -1,11 +1,11 @@
-/** Trials as jobs of the runner. The leader gives one unit the lease of a program, and tells it which changes are due. */
+/** Trials as jobs of the runner. The leader gives one replica the lease of a program, and tells it which changes are due. */
 import { randomBytes } from 'node:crypto'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import type { DueTrial, TrialObstacle } from '../../wire/index.js'
-import { runJobs, type JobKind, type Pace } from '../runner/index.js'
+import { runJobs, type JobKind, type RunnerPace } from '../runner/index.js'
 
 export interface FollowOptions {
   /** It must send a token of the service. */
@@ -23,7 +23,7 @@ export interface FollowOptions {
 /** Trials in a row that break off on one replica. Exceeded: another replica takes over. See docs/reference/limits.md#trials. Unlisted. */
 const troublesMax = 1
 
-export const trialPace: Pace = { parallel: 1, retryMs: 2000, isRationed: true }
+export const trialPace: RunnerPace = { parallel: 1, retryMs: 2000, isRationed: true }
 
 /** Runs until the signal aborts and the last trial has ended. Never rejects. */
 export function followTrials(options: FollowOptions): Promise<void> {

@@ -2,21 +2,21 @@
 
 export type StepName = 'validator' | 'start'
 
-export interface Step {
+export interface ObservedStep {
   readonly name: StepName
   readonly output: string
   readonly tookMs: number
-  readonly failure?: Failure
+  readonly failure?: TrialFailure
 }
 
-export interface Failure {
+export interface TrialFailure {
   /** `limited` says nothing about the values: the trial lacked memory, or a command could not do its work. */
   readonly kind: 'ended' | 'late' | 'limited'
   /** A clause such as "nginx ended with exit code 1". */
   readonly clause: string
 }
 
-export interface Reply {
+export interface TrialReply {
   /** Names the request without its query or arguments, which may hold a secret. */
   readonly request: string
   /** A phrase to follow the name, such as "answers 502". */
@@ -30,11 +30,13 @@ export interface Reply {
 
 export interface Observation {
   /** Only the last one can have a failure. */
-  readonly steps: readonly Step[]
-  readonly replies: readonly Reply[]
+  readonly steps: readonly ObservedStep[]
+  readonly replies: readonly TrialReply[]
   /** Set if the values name a folder that holds files of other services. */
   readonly lacksForeignFiles?: boolean
 }
 
-export const failedStep = ({ steps }: Observation): (Step & { failure: Failure }) | undefined =>
-  steps.find((step): step is Step & { failure: Failure } => step.failure !== undefined)
+export const failedStep = ({
+  steps,
+}: Observation): (ObservedStep & { failure: TrialFailure }) | undefined =>
+  steps.find((step): step is ObservedStep & { failure: TrialFailure } => step.failure !== undefined)

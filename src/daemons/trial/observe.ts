@@ -6,11 +6,11 @@ import type { Observation, StepName } from './observation.js'
 import type { Rendering, TriedProgram } from './program.js'
 import { findSettings, isVisible, openSandbox, type ReadyIsolation } from '../sandbox/index.js'
 import { findStandIns, type StandIns } from './stand-ins/index.js'
-import { Steps } from './steps.js'
+import { TrialSteps } from './steps.js'
 import { serveInside } from './tried-port.js'
 import { hostViewOf } from './host-view.js'
 
-export interface Run extends Observation {
+export interface TrialRun extends Observation {
   readonly standIns: Pick<StandIns, 'unseen' | 'assumed' | 'counts'>
 }
 
@@ -22,7 +22,7 @@ export interface RunRequest {
   readonly waiting: (clause: string) => void
 }
 
-export type Observe = (request: RunRequest) => Promise<Run>
+export type Observe = (request: RunRequest) => Promise<TrialRun>
 
 export function observerOf(
   isolation: ReadyIsolation,
@@ -63,7 +63,9 @@ export function observerOf(
     try {
       stopServing = tried.port && (await serveInside(sandbox, tried.port))
       const variables = { ...tried.variables, HOME: '/tmp', TMPDIR: '/tmp' }
-      const seen = await new Steps(sandbox, { program, variables, logs, signal, waiting }).run(last)
+      const seen = await new TrialSteps(sandbox, { program, variables, logs, signal, waiting }).run(
+        last,
+      )
       signal.throwIfAborted()
       return { ...seen, standIns, lacksForeignFiles: foreign.length > 0 }
     } finally {

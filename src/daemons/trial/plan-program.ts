@@ -7,7 +7,7 @@ import {
   readingOf,
   renderFiles,
   stampKeyFileOf,
-  type Plan,
+  type AgentPlan,
   type TrialPlan,
 } from '../file-agent/index.js'
 import {
@@ -21,7 +21,7 @@ import { inheritedStandIns } from './stand-ins/index.js'
 import { triedToken } from './tried-port.js'
 
 export function programOfPlan(
-  plan: Plan,
+  plan: AgentPlan,
   trial: TrialPlan,
   inherited: Readonly<NodeJS.ProcessEnv>,
 ): TriedProgram {

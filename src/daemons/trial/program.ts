@@ -3,7 +3,7 @@ import path from 'node:path'
 import type { FindingPlace } from '../../domain/checks/index.js'
 import type { OpenedValues } from '../../client/api/secrets/secret-opener.js'
 import { sha256OfText } from '../../core/signing/index.js'
-import type { Reading } from '../file-agent/index.js'
+import type { LayoutsReading } from '../file-agent/index.js'
 import type { HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'
 import type { HostView } from '../sandbox/index.js'
@@ -18,7 +18,7 @@ export interface TriedProgram {
   readonly service: string
   /** Tells the program from the others of its service. */
   readonly id: string
-  readonly reading: Reading
+  readonly reading: LayoutsReading
   /** Throws a CountersignError if the live service would refuse these values. */
   readonly render: (values: OpenedValues) => Rendering
   readonly validator: TimedCommand | undefined

@@ -1,20 +1,20 @@
 /** Compares the answers to the team's requests. */
 import type { ReportedFinding } from '../../domain/checks/index.js'
 import { withoutTimes } from './messages.js'
-import type { Reply } from './observation.js'
+import type { TrialReply } from './observation.js'
 
-export interface Difference extends ReportedFinding {
-  readonly reply: Reply
+export interface ReplyDifference extends ReportedFinding {
+  readonly reply: TrialReply
 }
 
 /** `active` has the replies of each run with the active values. What differs among those is no effect of the change. */
 export function compareReplies(
-  proposed: readonly Reply[],
-  active: readonly (readonly Reply[])[],
+  proposed: readonly TrialReply[],
+  active: readonly (readonly TrialReply[])[],
   linesOf: (text: string) => readonly string[],
-): readonly Difference[] {
-  const bodyOf = ({ body }: Reply): string => withoutTimes(linesOf(body).join(' ')).trim()
-  return proposed.flatMap((reply, at): readonly Difference[] => {
+): readonly ReplyDifference[] {
+  const bodyOf = ({ body }: TrialReply): string => withoutTimes(linesOf(body).join(' ')).trim()
+  return proposed.flatMap((reply, at): readonly ReplyDifference[] => {
     const [usual, ...others] = active.flatMap((replies) => replies[at] ?? [])
     if (usual === undefined || others.some(({ status }) => status !== usual.status)) return []
     const { request, status, severity } = reply

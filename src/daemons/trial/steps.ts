@@ -3,8 +3,14 @@ import path from 'node:path'
 import { pause } from '../../base/backoff.js'
 import { checkMsMax, type HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'
-import { troubleCodes, type Ending, type Sandbox } from '../sandbox/index.js'
-import type { Failure, Observation, Reply, Step, StepName } from './observation.js'
+import { troubleCodes, type SandboxEnding, type Sandbox } from '../sandbox/index.js'
+import type {
+  TrialFailure,
+  Observation,
+  TrialReply,
+  ObservedStep,
+  StepName,
+} from './observation.js'
 import type { Rendering, TriedProgram } from './program.js'
 
 const lookEveryMs = 100
@@ -25,7 +31,7 @@ interface StepsOptions {
   readonly waiting: (clause: string) => void
 }
 
-export class Steps {
+export class TrialSteps {
   readonly #sandbox: Sandbox
   readonly #options: StepsOptions
 
@@ -40,12 +46,12 @@ export class Steps {
     if (start === undefined || last === 'validator' || steps[0]?.failure)
       return { steps, replies: [] }
     const started = await this.#start(start)
-    const replies: Reply[] = []
+    const replies: TrialReply[] = []
     for (const request of started.failure ? [] : requests) replies.push(await this.#ask(request))
     return { steps: [...steps, this.#withLimit(started)], replies }
   }
 
-  async #validate(command: TimedCommand): Promise<Step> {
+  async #validate(command: TimedCommand): Promise<ObservedStep> {
     const elapsedMs = this.#stopwatch()
     const { ending, output } = await this.#runToEnd(command)
     const failure = isSuccess(ending) ? undefined : failureOf(command, ending)
@@ -57,7 +63,7 @@ export class Steps {
     })
   }
 
-  async #start(command: TimedCommand): Promise<Step> {
+  async #start(command: TimedCommand): Promise<ObservedStep> {
     const { variables, logs } = this.#options
     const elapsedMs = this.#stopwatch()
     const running = this.#sandbox.start({ ...command, variables })
@@ -74,9 +80,9 @@ export class Steps {
 
   async #awaitHealth(
     command: TimedCommand,
-    ended: Promise<Ending>,
+    ended: Promise<SandboxEnding>,
     elapsedMs: () => number,
-  ): Promise<Failure | undefined> {
+  ): Promise<TrialFailure | undefined> {
     const { program, waiting } = this.#options
     let healthyAtMs: number | undefined
     for (;;) {
@@ -101,7 +107,7 @@ export class Steps {
     }
   }
 
-  async #ask(request: HealthCheck): Promise<Reply> {
+  async #ask(request: HealthCheck): Promise<TrialReply> {
     if (request instanceof URL) return this.#get(request)
     const { ending, output: body } = await this.#runToEnd(request)
     const name = `request ${this.#options.program.requests.indexOf(request) + 1}`
@@ -109,7 +115,7 @@ export class Steps {
     return { request: name, status: endingText(request, ending), severity: 2, body }
   }
 
-  async #get(url: URL): Promise<Reply> {
+  async #get(url: URL): Promise<TrialReply> {
     const request = `GET ${url.pathname}`
     const answer = await this.#sandbox.request(url, checkMsMax)
     this.#options.signal.throwIfAborted()
@@ -125,10 +131,12 @@ export class Steps {
   }
 
   /** The ending is undefined if the command ran out of time. */
-  async #runToEnd(command: TimedCommand): Promise<{ ending: Ending | undefined; output: string }> {
+  async #runToEnd(
+    command: TimedCommand,
+  ): Promise<{ ending: SandboxEnding | undefined; output: string }> {
     const elapsedMs = this.#stopwatch()
     const running = this.#sandbox.start({ ...command, variables: this.#options.variables })
-    let ending: Ending | undefined
+    let ending: SandboxEnding | undefined
     while (ending === undefined && elapsedMs() < command.timeoutMs)
       ending = await Promise.race([running.ended, this.#pause(lookEveryMs)])
     this.#options.signal.throwIfAborted()
@@ -148,7 +156,7 @@ export class Steps {
     return () => now() - beganMs
   }
 
-  #withLimit(step: Step): Step {
+  #withLimit(step: ObservedStep): ObservedStep {
     const limit = this.#sandbox.exceeded()
     if (limit === undefined) return step
     const clause = `it needs more ${limit === 'disk' ? 'disk space' : limit} than a trial may use`
@@ -156,10 +164,10 @@ export class Steps {
   }
 }
 
-const isSuccess = (ending: Ending | undefined): boolean =>
+const isSuccess = (ending: SandboxEnding | undefined): boolean =>
   ending !== undefined && 'code' in ending && ending.code === 0
 
-function failureOf(command: TimedCommand, ending: Ending | undefined): Failure {
+function failureOf(command: TimedCommand, ending: SandboxEnding | undefined): TrialFailure {
   const name = path.basename(command.program).replace(/^(?:ba|da)?sh$|^env$/, 'the program')
   const clause = `${name} ${endingText(command, ending)}`
   if (ending === undefined) return { kind: 'late', clause }
@@ -171,7 +179,7 @@ function failureOf(command: TimedCommand, ending: Ending | undefined): Failure {
   return { kind: isLimited ? 'limited' : 'ended', clause }
 }
 
-function endingText({ timeoutMs }: TimedCommand, ending: Ending | undefined): string {
+function endingText({ timeoutMs }: TimedCommand, ending: SandboxEnding | undefined): string {
   if (ending === undefined) return `takes more than ${timeoutMs / 1000} s`
   if ('error' in ending) return `cannot be started (${ending.error})`
   return 'code' in ending ? `ends with exit code ${ending.code}` : `ends with ${ending.signal}`

@@ -4,17 +4,17 @@ import { isAtOrBelow, isLayoutPath, listOfPart } from '../../core/approval/index
 import { CountersignError } from '../../base/errors.js'
 import { sealedSetting } from '../../client/api/secrets/sealed-mark.js'
 import { findClashes, hiddenAmong } from '../../domain/formats/settings/several-prefixes.js'
-import type { Values } from '../runner/index.js'
+import type { RunnerValues } from '../runner/index.js'
 import { failedStep, type StepName } from './observation.js'
-import type { Observe, Run } from './observe.js'
+import type { Observe, TrialRun } from './observe.js'
 import type { Rendering, TriedProgram } from './program.js'
 import { withSecretStandIns, type SecretStandIns } from './stand-ins/index.js'
 import { triedLines } from './tried-lines.js'
-import { cannotTell, verdictOn, type Comparison, type Verdict } from './verdict.js'
+import { cannotTell, verdictOn, type TrialComparison, type TrialVerdict } from './verdict.js'
 
 const onlySecrets = 'only sealed values change, and a trial opens no secret'
 
-export interface TrialResult extends Verdict {
+export interface TrialResult extends TrialVerdict {
   /** Sentences on what was tried, and what was not. */
   readonly remarks: readonly string[]
 }
@@ -26,17 +26,17 @@ export interface TrialOptions {
   /** True if a rule holds the change back until a pass. */
   readonly isRequired: boolean
   /** Hears what is known so far, as a clause. */
-  readonly progress: (clause: string, findings?: Verdict['findings']) => void
+  readonly progress: (clause: string, findings?: TrialVerdict['findings']) => void
 }
 
 export class Trial {
   readonly #options: TrialOptions
-  readonly #values: Values
+  readonly #values: RunnerValues
   readonly #rendering: Rendering | undefined
   /** The runs with the active values through all steps. The choices of a standing approval share them. */
-  readonly #usual: Run[] = []
+  readonly #usual: TrialRun[] = []
 
-  constructor(options: TrialOptions, active: Values) {
+  constructor(options: TrialOptions, active: RunnerValues) {
     this.#options = options
     this.#values = this.#readOf(active)
     const rendering = this.#render(this.#values)
@@ -44,7 +44,7 @@ export class Trial {
   }
 
   /** `subject` completes "starts with ...". */
-  async with(subject: string, all: Values): Promise<TrialResult> {
+  async with(subject: string, all: RunnerValues): Promise<TrialResult> {
     const { program, progress } = this.#options
     const values = this.#readOf(all)
     const written = [...new Set([...values.keys(), ...this.#values.keys()])].filter(
@@ -94,7 +94,7 @@ export class Trial {
     }
   }
 
-  async #compare(comparison: Omit<Comparison, 'active'>): Promise<Verdict> {
+  async #compare(comparison: Omit<TrialComparison, 'active'>): Promise<TrialVerdict> {
     const { subject, proposed } = comparison
     const alone = verdictOn({ ...comparison, active: [] })
     if (this.#rendering === undefined) return alone
@@ -117,7 +117,7 @@ export class Trial {
     tried: Rendering,
     last: StepName,
     waiting: (clause: string) => void = () => undefined,
-  ): Promise<Run> {
+  ): Promise<TrialRun> {
     const { observe, signal } = this.#options
     return observe({ tried, active: this.#rendering, last, signal, waiting })
   }
@@ -138,7 +138,7 @@ export class Trial {
   }
 
   /** No trial can ever tell more about a secret, so a rule must not keep a leaked one from being replaced. */
-  #unseen(why: string): Verdict {
+  #unseen(why: string): TrialVerdict {
     if (!this.#options.isRequired) return cannotTell(why)
     const message = 'The trial passes without having seen the new content.'
     return {
@@ -148,7 +148,7 @@ export class Trial {
     }
   }
 
-  #readOf(values: Values): Values {
+  #readOf(values: RunnerValues): RunnerValues {
     const { reads, usesLayouts = false } = this.#options.program.reading
     const isRead = (at: string): boolean =>
       (usesLayouts && isLayoutPath(at)) ||
@@ -157,7 +157,7 @@ export class Trial {
   }
 
   /** Returns the reason if the live service could not take the values either. It names paths, and never a value. */
-  #render(values: Values): Rendering | string {
+  #render(values: RunnerValues): Rendering | string {
     try {
       return this.#options.program.render(withSecretStandIns(values))
     } catch (thrown) {
@@ -169,7 +169,7 @@ export class Trial {
   }
 }
 
-const isSecretIn = (values: Values, at: string): boolean =>
+const isSecretIn = (values: RunnerValues, at: string): boolean =>
   sealedSetting(at, values.get(at) ?? null) !== null
 
 /** The live service takes such a pair only if both have the same value. */

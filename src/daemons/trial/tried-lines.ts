@@ -1,6 +1,6 @@
 /** Says how far a trial went, so that a pass claims no more than was checked. */
 import { counted, firstFew } from '../../base/wording.js'
-import type { Run } from './observe.js'
+import type { TrialRun } from './observe.js'
 import type { TriedProgram } from './program.js'
 import { survivalMs } from './steps.js'
 
@@ -12,7 +12,7 @@ interface Secrets {
 
 export function triedLines(
   { health }: Pick<TriedProgram, 'health'>,
-  { steps, replies, standIns: { counts, assumed } }: Run,
+  { steps, replies, standIns: { counts, assumed } }: TrialRun,
   { count, untried }: Secrets,
 ): readonly string[] {
   const start = health

@@ -1,11 +1,14 @@
 /** Tries the variants of a revision, and words their results as one. */
 import { counted } from '../../base/wording.js'
 import { triedChoicesMax } from '../../domain/risk/index.js'
-import { laterAdvice, tryVariants, type Subject, type TriedWrites } from '../runner/index.js'
+import { laterAdvice, tryVariants, type VariantSubject, type TriedWrites } from '../runner/index.js'
 import { Trial, type TrialOptions, type TrialResult } from './trial.js'
 import { cannotTell } from './verdict.js'
 
-export async function tryRevision(options: TrialOptions, subject: Subject): Promise<TrialResult> {
+export async function tryRevision(
+  options: TrialOptions,
+  subject: VariantSubject,
+): Promise<TrialResult> {
   const { service, reading } = options.program
   // The changes that it depends on are not approved yet, so they are no part of the comparison.
   const trial = new Trial(options, subject.active)

@@ -7,20 +7,25 @@ import { withheldText } from '../file-marks.js'
 import { cleanLines, shortened } from '../output-text.js'
 import { locate } from './locate.js'
 import { explainingLines, isWarning, newLines, withoutPreamble } from './messages.js'
-import { failedStep, type Failure, type Observation, type Step } from './observation.js'
-import type { Run } from './observe.js'
+import {
+  failedStep,
+  type TrialFailure,
+  type Observation,
+  type ObservedStep,
+} from './observation.js'
+import type { TrialRun } from './observe.js'
 import type { Rendering, TriedProgram } from './program.js'
-import { compareReplies, type Difference } from './replies.js'
+import { compareReplies, type ReplyDifference } from './replies.js'
 import { mentionsStandIn } from './stand-ins/index.js'
 
-export interface Verdict {
+export interface TrialVerdict {
   readonly outcome: CheckOutcome
   /** It quotes nothing that the program has written. */
   readonly sentence: string
   readonly findings: readonly ReportedFinding[]
 }
 
-export interface Comparison {
+export interface TrialComparison {
   readonly program: Pick<TriedProgram, 'service' | 'start' | 'validator'>
   /** Names the tried values: "this", or for example "its rollback plan". */
   readonly subject: string
@@ -30,7 +35,7 @@ export interface Comparison {
   readonly written: readonly string[]
   /** The secrets that the active values lack, so that nothing shows whether their stand-ins serve. */
   readonly newSecrets: readonly string[]
-  readonly proposed: Run
+  readonly proposed: TrialRun
   /** Empty if the active values cannot be delivered, as before a service's first values. */
   readonly active: readonly Observation[]
 }
@@ -46,7 +51,7 @@ const missingFileNote = {
     'A trial lacks private files, data, the files of other services and most of /etc. If the program needs one, name it in "copy" or --trial-copy (docs/guides/trials.md).',
 } as const
 
-export function verdictOn(comparison: Comparison): Verdict {
+export function verdictOn(comparison: TrialComparison): TrialVerdict {
   const failed = failedStep(comparison.proposed)
   const verdict =
     failed === undefined ? verdictOnStart(comparison) : verdictOnFailure(comparison, failed)
@@ -54,7 +59,7 @@ export function verdictOn(comparison: Comparison): Verdict {
   return { ...verdict, findings: [...verdict.findings, { level: 'note', message: withheldText }] }
 }
 
-function verdictOnStart(comparison: Comparison): Verdict {
+function verdictOnStart(comparison: TrialComparison): TrialVerdict {
   const { program, subject, proposed, active } = comparison
   const changed = compareReplies(
     proposed.replies,
@@ -74,14 +79,17 @@ function verdictOnStart(comparison: Comparison): Verdict {
   const broken = changed.filter(({ level }) => level === 'error')
   if (broken.length === 0) return { outcome: 'pass', sentence: `${passed}.`, findings }
   // A gateway's error means that the request now needs another server, which no trial has.
-  const needsMore = ({ message, reply: { httpStatus } }: Difference): boolean =>
+  const needsMore = ({ message, reply: { httpStatus } }: ReplyDifference): boolean =>
     httpStatus === 502 || httpStatus === 504 || isAboutStandIn(comparison, message)
   return broken.every(needsMore)
     ? cannotTell(`${passed}, but a request needs something that the trial lacks`, findings)
     : { outcome: 'fail', sentence: `${passed}, but a request fails.`, findings }
 }
 
-function verdictOnFailure(comparison: Comparison, step: Step & { failure: Failure }): Verdict {
+function verdictOnFailure(
+  comparison: TrialComparison,
+  step: ObservedStep & { failure: TrialFailure },
+): TrialVerdict {
   const { program, subject, active } = comparison
   const { kind, clause } = step.failure
   const fresh = newOutput(comparison, [step])
@@ -128,7 +136,7 @@ function verdictOnFailure(comparison: Comparison, step: Step & { failure: Failur
   return { outcome: 'fail', sentence, findings }
 }
 
-export function cannotTell(why: string, findings: readonly ReportedFinding[] = []): Verdict {
+export function cannotTell(why: string, findings: readonly ReportedFinding[] = []): TrialVerdict {
   return {
     outcome: 'inconclusive',
     sentence: `Cannot tell: ${why}.`,
@@ -136,25 +144,25 @@ export function cannotTell(why: string, findings: readonly ReportedFinding[] = [
   }
 }
 
-function newOutput(comparison: Comparison, steps: readonly Step[]): readonly string[] {
-  const said = (all: readonly Step[]): readonly string[] =>
+function newOutput(comparison: TrialComparison, steps: readonly ObservedStep[]): readonly string[] {
+  const said = (all: readonly ObservedStep[]): readonly string[] =>
     all.flatMap(({ output }) => linesOf(comparison, output))
   return newLines(said(steps), said(comparison.active.flatMap((run) => run.steps)))
 }
 
-function linesOf({ values }: Comparison, output: string): readonly string[] {
+function linesOf({ values }: TrialComparison, output: string): readonly string[] {
   return values.reduce<readonly string[]>(
     (lines, each) => cleanLines(lines.join('\n'), each),
     [output],
   )
 }
 
-function isAboutStandIn({ proposed, newSecrets }: Comparison, line: string): boolean {
+function isAboutStandIn({ proposed, newSecrets }: TrialComparison, line: string): boolean {
   return mentionsStandIn(line, proposed.standIns, newSecrets)
 }
 
 function findingOf(
-  { rendering: { files }, written, values }: Comparison,
+  { rendering: { files }, written, values }: TrialComparison,
   level: ReportedFinding['level'],
   lines: readonly string[],
 ): ReportedFinding {

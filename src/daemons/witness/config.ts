@@ -11,7 +11,7 @@ import {
   type VerifierKey,
 } from '../../core/signing/index.js'
 import { badInput } from '../../base/failures.js'
-import { Fields, readDocument, readJsonBytes } from '../../domain/formats/index.js'
+import { DocumentFields, readDocument, readJsonBytes } from '../../domain/formats/index.js'
 import { createMachine } from '../../domain/queries/index.js'
 
 /** Logs in a configuration. Exceeded: `INPUT_INVALID`. See docs/reference/limits.md#witness-port. */
@@ -33,7 +33,7 @@ export interface WitnessConfig {
 
 /** Reads the file, resolving paths relative to it. Throws INPUT_INVALID. */
 export async function readWitnessConfig(file: string): Promise<WitnessConfig> {
-  const fields = new Fields(await readDocument(file), '')
+  const fields = new DocumentFields(await readDocument(file), '')
   const resolve = (name: string): string => path.resolve(path.dirname(file), name)
   const config = {
     name: fields.text('name'),
@@ -53,7 +53,7 @@ function logsOf(list: readonly Json[]): ReadonlyMap<string, WitnessedLog> {
   const logs = new Map<string, WitnessedLog>()
   for (const [at, each] of list.entries()) {
     const where = `logs[${at}]`
-    const fields = new Fields(each, where)
+    const fields = new DocumentFields(each, where)
     const keys = fields.texts('keys').map((text) => logKeyOf(text, `${where}.keys`))
     const origin = fields.textOrNone('origin') ?? keys[0]?.name
     const restore = fields.textOrNone('restore') ?? undefined

@@ -2,17 +2,19 @@
 import { escapeLine } from '../wording/index.js'
 
 /** Each is null if the node has not reported it. */
-export interface Build {
+export interface NodeBuild {
   readonly version: string | null
   readonly commit: string | null
 }
 
-export interface BuildGroup extends Build {
+export interface BuildGroup extends NodeBuild {
   readonly nodes: readonly string[]
 }
 
 /** Returns one group for each pair of version and commit, in the order of their first nodes. */
-export function groupByBuild(nodes: readonly (Build & { readonly id: string })[]): BuildGroup[] {
+export function groupByBuild(
+  nodes: readonly (NodeBuild & { readonly id: string })[],
+): BuildGroup[] {
   const groups = new Map<string, BuildGroup>()
   for (const { id, version, commit } of nodes) {
     const key = JSON.stringify([version, commit])
@@ -22,7 +24,7 @@ export function groupByBuild(nodes: readonly (Build & { readonly id: string })[]
 }
 
 /** Shortens the hash of a commit, and keeps a suffix such as `-dirty`. */
-export function buildText({ version, commit }: Build): string {
+export function buildText({ version, commit }: NodeBuild): string {
   if (version === null) return 'an unknown version'
   const short = commit?.replace(/(?<=^[0-9a-f]{12})[0-9a-f]+/, '') ?? 'not reported'
   return escapeLine(`${version}, commit ${short}`)

@@ -8,23 +8,27 @@ import { evaluateMaintenance } from './maintenance-verdict.js'
 import { describeIncident, ongoingIncidentsIn } from './ongoing-incidents.js'
 import { plainWords, raiseCommand, supportedLevel } from '../wording/index.js'
 import { evaluateProtection, majorityOf, type CanLose } from './protection-verdict.js'
-import { describeReaders, type Reason } from './reader-verdict.js'
+import { describeReaders, type HealthReason } from './reader-verdict.js'
 
 export interface ClusterVerdict {
   /** `unavailable` means that no change can be made through the nodes that were asked. */
   readonly state: 'healthy' | 'degraded' | 'unavailable'
   readonly summary: string
   /** The most serious first. */
-  readonly reasons: readonly Reason[]
+  readonly reasons: readonly HealthReason[]
   /** What does not change the state: incidents, early warnings, and stopped readers without a key. Absent if there is nothing. */
-  readonly notes?: readonly Reason[]
+  readonly notes?: readonly HealthReason[]
   /** Absent if the state is `unavailable`. */
   readonly canLose?: CanLose
   /** Null if none was reported. Absent if no node that answered keeps a record of backups. */
   readonly lastBackup?: LastBackup | null
 }
 
-const reason = (kind: string, text: string, detail: string): Reason => ({ kind, text, detail })
+const reason = (kind: string, text: string, detail: string): HealthReason => ({
+  kind,
+  text,
+  detail,
+})
 
 /** `answers` has one item for each node that was asked: null if it gave none. A node passes only its own status. */
 export function evaluateCluster(answers: readonly (StatusView | null)[]): ClusterVerdict {
@@ -49,7 +53,7 @@ export function evaluateCluster(answers: readonly (StatusView | null)[]): Cluste
   const concerns = [...upkeep, ...lacks]
   const found = [
     ...findDamage(view, known),
-    ...known.flatMap(({ badSignals }) => badSignals.map(badSignal)),
+    ...known.flatMap(({ badSignals }) => badSignals.map(badMetric)),
     ...(outage === null && away.length > 0 ? [noContact(away, up, voters.length)] : []),
     ...findNodeTroubles(view, known, away),
     ...known
@@ -92,14 +96,14 @@ export function evaluateCluster(answers: readonly (StatusView | null)[]): Cluste
 }
 
 /** It fails no check, because that could stop the pipeline which proposes the raise. */
-function findLowLevel({ featureLevel }: StatusView): readonly Reason[] {
+function findLowLevel({ featureLevel }: StatusView): readonly HealthReason[] {
   if (featureLevel >= supportedLevel) return []
   const text = `Weaker rules hold at feature level ${featureLevel}.`
   return [reason('feature-level', text, `Upgrade all nodes, and raise it: ${raiseCommand}`)]
 }
 
 /** Several nodes report the same trouble. */
-function distinct(found: readonly Reason[]): readonly Reason[] {
+function distinct(found: readonly HealthReason[]): readonly HealthReason[] {
   return found
     .filter((one, at) => found.findIndex(({ text }) => text === one.text) === at)
     .map(({ kind, text, detail }) => reason(kind, text, detail))
@@ -113,7 +117,7 @@ function readersOf({ readers = [], maintenance }: StatusView): readonly ReaderFi
   )
 }
 
-function unavailable(why: Reason, others: readonly Reason[] = []): ClusterVerdict {
+function unavailable(why: HealthReason, others: readonly HealthReason[] = []): ClusterVerdict {
   return { state: 'unavailable', summary: why.text, reasons: [why, ...others] }
 }
 
@@ -124,7 +128,7 @@ function bestInformedFirst(a: StatusView, b: StatusView): number {
   return rank(b) - rank(a) || b.appliedIndex - a.appliedIndex || a.away.length - b.away.length
 }
 
-function noMember([removed]: readonly StatusView[]): Reason {
+function noMember([removed]: readonly StatusView[]): HealthReason {
   if (removed === undefined) return reason('no-contact', 'No node answers.', 'Start the nodes.')
   const text = `${removed.nodeId} was removed from the cluster.`
   return reason('removed', text, 'Stop it, and use another node.')
@@ -134,7 +138,7 @@ function findOutage(
   view: StatusView,
   away: readonly string[],
   members: readonly string[],
-): Reason | null {
+): HealthReason | null {
   const { nodeId, leaderId, voters } = view
   // A follower needs only its leader.
   if (leaderId !== null && leaderId !== nodeId && !away.includes(leaderId)) return null
@@ -156,18 +160,18 @@ function findOutage(
     : null
 }
 
-function noContact(away: readonly string[], up: number, voters: number): Reason {
+function noContact(away: readonly string[], up: number, voters: number): HealthReason {
   const risk = up < voters && up <= majorityOf(voters) ? '; one more failure stops all changes' : ''
   const detail =
     'Start what is down, or check the network. Replace a node that is lost for good: docs/operating/install.md#add-replace-or-remove-a-node'
   return reason('no-contact', `No contact with ${away.join(', ')}${risk}.`, detail)
 }
 
-function badSignal({ name, state }: StatusView['badSignals'][number]): Reason {
+function badMetric({ name, state }: StatusView['badSignals'][number]): HealthReason {
   return reason('bad-signal', `${name} ${state}.`, `See \`countersign signal show ${name}\`.`)
 }
 
-function* findDamage(view: StatusView, known: readonly StatusView[]): Generator<Reason> {
+function* findDamage(view: StatusView, known: readonly StatusView[]): Generator<HealthReason> {
   const keep = 'Delete nothing. See docs/operating/runbook.md#a-node-has-diverged'
   if (compareStates(known) === 'differs') {
     yield reason('diverged', 'Nodes at the same index have different states.', keep)
@@ -193,7 +197,10 @@ function* findDamage(view: StatusView, known: readonly StatusView[]): Generator<
 }
 
 /** Replacing a minority loses nothing. Else the others may hold the only good copy. */
-function adviseOnOlderDisks(ids: readonly string[], voters: readonly string[]): readonly Reason[] {
+function adviseOnOlderDisks(
+  ids: readonly string[],
+  voters: readonly string[],
+): readonly HealthReason[] {
   const others = voters.filter((id) => !ids.includes(id))
   if (others.length * 2 >= voters.length) {
     return ids.map((id) => {
@@ -211,7 +218,7 @@ function* findNodeTroubles(
   view: StatusView,
   known: readonly StatusView[],
   away: readonly string[],
-): Generator<Reason> {
+): Generator<HealthReason> {
   const { timeHeldBack, clockProblem, wallTime } = view
   for (const { nodeId } of known.filter(({ diskStalled }) => diskStalled)) {
     yield reason('disk-stalled', `The disk of ${nodeId} has stalled.`, 'Check its volume.')

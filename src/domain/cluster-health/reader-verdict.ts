@@ -3,7 +3,7 @@ import type { ReaderFinding } from '../queries/index.js'
 import { findShortage } from './disk-verdict.js'
 import { escapeLine } from '../wording/index.js'
 
-export interface Reason {
+export interface HealthReason {
   /** Stable, for scripts (docs/operating/monitoring.md#the-verdict). */
   readonly kind: string
   readonly text: string
@@ -12,7 +12,7 @@ export interface Reason {
 }
 
 /** A fault makes the cluster degraded. Any other concern is a note. */
-export interface Concern extends Reason {
+export interface Concern extends HealthReason {
   readonly isFault: boolean
 }
 
@@ -49,9 +49,9 @@ export function selectFindings(all: readonly ReaderFinding[]): readonly ReaderFi
 
 export function describeReaders(
   all: readonly ReaderFinding[],
-): Readonly<Record<Weight, readonly Reason[]>> {
+): Readonly<Record<Weight, readonly HealthReason[]>> {
   const selected = selectFindings(all)
-  const describe = (weight: Weight): readonly Reason[] =>
+  const describe = (weight: Weight): readonly HealthReason[] =>
     selected
       .filter((one) => weightOf(one) === weight)
       .map((one, at) => {

@@ -33,9 +33,9 @@ export { imagesOfRelease, releaseDigest } from './releases.js'
 export {
   checkDeployment,
   checkReceiptAt,
-  type Claim,
+  type DeploymentClaim,
   type DeploymentApproval,
-  type Entry,
+  type DeploymentEntry,
   type NotApproved,
 } from './verdict.js'
 export { checkRelease } from './release-verdict.js'
@@ -47,8 +47,8 @@ export {
   evidenceIn,
   hasLowerVersion,
   orderOf,
-  type Evidence,
-  type Order,
+  type OrderEvidence,
+  type VersionOrder,
 } from './version-order.js'
 export {
   areDifferentBuilds,

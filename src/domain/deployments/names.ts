@@ -60,7 +60,7 @@ export function withoutVersion(artifact: string): string {
   return artifact.replace(/:[^/]*$/, '').replace(/\d+/g, '')
 }
 
-export type Reference =
+export type ImageReference =
   /** `name` is the text before the `@`, including any tag. It is null for a bare digest. */
   | { readonly kind: 'digest'; readonly name: string | null; readonly digest: Digest }
   /** A name or a tag. It can point to other bytes tomorrow, so it cannot be approved. */
@@ -69,7 +69,7 @@ export type Reference =
   | { readonly kind: 'malformed' }
 
 /** Reads `sha256:<hex>` or `NAME[:TAG]@sha256:<hex>`. */
-export function readReference(text: string): Reference {
+export function readReference(text: string): ImageReference {
   if (isDigest(text)) return { kind: 'digest', name: null, digest: text }
   const at = text.indexOf('@')
   if (at < 0) return { kind: /^sha\d+:/i.test(text) || !isImageName(text) ? 'malformed' : 'tag' }

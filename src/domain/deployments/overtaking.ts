@@ -1,13 +1,13 @@
 /** Decides which of two approved versions gives way. The gate, the page and `countersign deployments` all ask here. */
 import type { ChangeKind, Revision } from '../../core/approval/index.js'
-import { hasLowerVersion, type Evidence, type Order } from './version-order.js'
+import { hasLowerVersion, type OrderEvidence, type VersionOrder } from './version-order.js'
 
 /** An approved version. */
 export interface Contender {
   /** The change that approves it. */
   readonly by: { readonly kind: ChangeKind; readonly openedIndex: Revision }
   /** Its proposal. For an emergency, that is the one which it has copied. */
-  readonly version: Evidence
+  readonly version: OrderEvidence
   /** When it took effect. */
   readonly revision: Revision
 }
@@ -16,7 +16,7 @@ export interface Contender {
 export function whyOvertaken(
   own: Contender,
   other: Contender,
-  order: Order,
+  order: VersionOrder,
 ): 'newer' | 'hotfix' | 'later' | undefined {
   if (order !== 'unknown') return order === 'older' ? 'newer' : undefined
   // The approvers of `own` were told that it may go back.

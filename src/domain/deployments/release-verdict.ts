@@ -2,11 +2,11 @@
 import { releaseDigest } from './releases.js'
 import { shortDigest, type DeploymentKey } from './names.js'
 import { readRelease, releasePath } from '../kubernetes/index.js'
-import type { Entry, EntryVerdict } from './verdict.js'
+import type { DeploymentEntry, EntryVerdict } from './verdict.js'
 
 /** As `checkDeployment`, for the release with this {@link releaseDigest}. */
 export function checkRelease(
-  entry: Entry | undefined,
+  entry: DeploymentEntry | undefined,
   { target, digest }: DeploymentKey,
 ): EntryVerdict {
   if (entry?.path !== releasePath(target)) {

@@ -7,7 +7,7 @@ import {
   type Path,
   type PlanSummary,
 } from '../../core/approval/index.js'
-import type { FileReport, ProvenChange } from '../../core/audit/receipt/index.js'
+import type { ReceiptFileReport, ProvenChange } from '../../core/audit/receipt/index.js'
 import { canonicalText } from '../../core/signing/index.js'
 import type { RecordedWrite } from './recorded-write.js'
 import { deploymentAt, shortDigest, type DeploymentKey } from './names.js'
@@ -26,7 +26,7 @@ export interface NotApproved {
 export type EntryVerdict =
   { readonly kind: 'approved'; readonly deployment: Deployment } | NotApproved
 
-export interface Entry {
+export interface DeploymentEntry {
   readonly path: Path
   readonly content: RecordedWrite['content']
 }
@@ -36,7 +36,7 @@ export interface Entry {
  * trustworthy as the entry: read it with `trust`, or from an edge's verified copy.
  */
 export function checkDeployment(
-  entry: Entry | null | undefined,
+  entry: DeploymentEntry | null | undefined,
   requested: DeploymentKey & Pick<Deployment, 'plan'>,
 ): EntryVerdict {
   const checked = readApproval(entry, requested)
@@ -64,7 +64,7 @@ function planMismatch(approved: Deployment, { plan }: Pick<Deployment, 'plan'>):
 
 /** As {@link checkDeployment}, with any summary of a plan. It serves to list and revoke approvals, not to deploy. */
 export function readApproval(
-  entry: Entry | null | undefined,
+  entry: DeploymentEntry | null | undefined,
   requested: DeploymentKey,
 ): EntryVerdict {
   const what = `${shortDigest(requested.digest)} for ${requested.target}`
@@ -111,9 +111,9 @@ export interface DeploymentApproval {
 }
 
 /** What a receipt must show. It needs no cluster. */
-export interface Claim extends DeploymentKey {
+export interface DeploymentClaim extends DeploymentKey {
   readonly path: Path
-  readonly check: (entry: Entry | undefined) => EntryVerdict
+  readonly check: (entry: DeploymentEntry | undefined) => EntryVerdict
 }
 
 /**
@@ -121,14 +121,14 @@ export interface Claim extends DeploymentKey {
  * nothing later, and no other change that deleted the value.
  */
 export function checkReceiptAt(
-  report: Pick<FileReport, 'verdict' | 'change'> & Partial<Pick<FileReport, 'stood'>>,
-  { path, check, ...requested }: Claim,
+  report: Pick<ReceiptFileReport, 'verdict' | 'change'> & Partial<Pick<ReceiptFileReport, 'stood'>>,
+  { path, check, ...requested }: DeploymentClaim,
 ): DeploymentApproval | NotApproved {
   const { verdict, change, stood = [] } = report
   if (verdict !== 'valid' || (change === null && stood.length === 0)) {
     return { kind: 'unverified', why: 'The receipt is not verified.' }
   }
-  const at = <T extends Entry>(entries: readonly T[] = []): T | undefined =>
+  const at = <T extends DeploymentEntry>(entries: readonly T[] = []): T | undefined =>
     entries.find((entry) => entry.path === path)
   if (change === null) {
     const entry = at(stood)

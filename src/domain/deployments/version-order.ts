@@ -6,9 +6,9 @@ import { splitTag } from './names.js'
 import { buildIn, type Build } from './versions.js'
 
 /** What a version is, compared with another. */
-export type Order = 'newer' | 'older' | 'unknown'
+export type VersionOrder = 'newer' | 'older' | 'unknown'
 
-export interface Evidence {
+export interface OrderEvidence {
   readonly build: Build
   /** Some ancestors of its commit. */
   readonly ancestors: readonly string[]
@@ -24,9 +24,9 @@ interface Signed {
 }
 
 export function evidenceIn(
-  { openedIndex }: Pick<Evidence, 'openedIndex'>,
+  { openedIndex }: Pick<OrderEvidence, 'openedIndex'>,
   { body, values, rationale = '' }: Signed,
-): Evidence {
+): OrderEvidence {
   // The path of a release sorts before those of its images.
   const [op] = body.ops
   const value =
@@ -39,7 +39,7 @@ export function evidenceIn(
   }
 }
 
-export function orderOf(one: Evidence, other: Evidence): Order {
+export function orderOf(one: OrderEvidence, other: OrderEvidence): VersionOrder {
   const isNewer = comesAfter(one, other)
   if (isNewer === comesAfter(other, one)) return 'unknown'
   const [newer, older] = isNewer ? [one, other] : [other, one]
@@ -58,7 +58,7 @@ export function differentCommits(
 }
 
 /** Tags do not overrule commits, because an old commit that is built again can get a higher number. */
-function comesAfter(one: Evidence, other: Evidence): boolean {
+function comesAfter(one: OrderEvidence, other: OrderEvidence): boolean {
   const commits = differentCommits(one.build, other.build)
   return commits === undefined
     ? hasLaterNumber(one.build, other.build)

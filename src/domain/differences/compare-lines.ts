@@ -14,13 +14,13 @@ export interface DiffPart {
 }
 
 /** A run of unchanged lines that is folded. */
-export interface LeftOut<Line = DiffLine> {
+export interface LeftOutLines<Line = DiffLine> {
   readonly leftOut: number
   readonly lines: readonly Line[]
 }
 
 export interface LineDifference {
-  readonly rows: readonly (DiffLine | LeftOut)[]
+  readonly rows: readonly (DiffLine | LeftOutLines)[]
   /** False if the texts differ too much for an exact diff, so that unchanged lines may show as removed and added. */
   readonly isExact: boolean
 }
@@ -180,12 +180,12 @@ export function foldLines<Line>(
   lines: readonly Line[],
   matters: (line: Line) => boolean,
   contextLines = 3,
-): readonly (Line | LeftOut<Line>)[] {
+): readonly (Line | LeftOutLines<Line>)[] {
   const isShown = new Uint8Array(lines.length)
   for (const [at, line] of lines.entries()) {
     if (matters(line)) isShown.fill(1, Math.max(0, at - contextLines), at + contextLines + 1)
   }
-  const rows: (Line | LeftOut<Line>)[] = []
+  const rows: (Line | LeftOutLines<Line>)[] = []
   for (let at = 0; at < lines.length; at++) {
     const from = at
     while (at < lines.length && isShown[at] === 0) at += 1

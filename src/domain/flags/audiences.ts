@@ -4,17 +4,17 @@
  */
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Condition } from './conditions.js'
-import type { Rule } from './flag.js'
-import { conditionsFor, kindsOf, type Kind, type Spend } from './kinds-of-users.js'
+import type { FlagRule } from './flag.js'
+import { conditionsFor, kindsOf, type UserKind, type Spend } from './kinds-of-users.js'
 import { isSplit, isWhole } from './shares.js'
 
-export interface Audience<Outcome> {
+export interface FlagAudience<Outcome> {
   readonly match: readonly Condition[]
   readonly outcome: Outcome
 }
 
 /** For each flag, the rules that match. */
-export type Matching = readonly (readonly Rule[])[]
+export type Matching = readonly (readonly FlagRule[])[]
 
 /** An author must not be able to stall a review. */
 const stepsMax = 2_000_000
@@ -23,12 +23,15 @@ const stepsOfRule = 30
 
 type Tree<Outcome> =
   | { readonly outcome: Outcome | undefined }
-  | { readonly asked: Attribute; readonly branches: ReadonlyMap<Tree<Outcome>, readonly Kind[]> }
+  | {
+      readonly asked: Attribute
+      readonly branches: ReadonlyMap<Tree<Outcome>, readonly UserKind[]>
+    }
 
 interface Attribute {
   readonly name: string
   readonly conditions: readonly Condition[]
-  readonly kinds: readonly Kind[]
+  readonly kinds: readonly UserKind[]
 }
 
 /**
@@ -38,7 +41,7 @@ interface Attribute {
 export function audiencesOf<Outcome>(
   flags: Matching,
   outcomeOf: (matching: Matching) => Outcome | undefined,
-): readonly Audience<Outcome>[] | undefined {
+): readonly FlagAudience<Outcome>[] | undefined {
   let steps = 0
   const spend: Spend = (more) => (steps += more) <= stepsMax
   const all = flags.flat().flatMap(({ match }) => match)
@@ -62,7 +65,7 @@ function growTree<Outcome>(
   const places = new Map(attributes.map(({ name }, at) => [name, at]))
   const placeOf = ({ attribute }: Condition): number => places.get(attribute) ?? 0
   const all = flags.flat()
-  const numbers = new Map<Rule | Tree<Outcome>, number>(all.map((one, at) => [one, at]))
+  const numbers = new Map<FlagRule | Tree<Outcome>, number>(all.map((one, at) => [one, at]))
   const byContent = new Map<string, Tree<Outcome>>()
   const byRules = new Map<string, Tree<Outcome>>()
   const shared = (content: unknown, tree: Tree<Outcome>): Tree<Outcome> => {
@@ -73,7 +76,7 @@ function growTree<Outcome>(
   const leaf = (outcome: Outcome | undefined): Tree<Outcome> => shared({ outcome }, { outcome })
 
   const ask = (possible: Matching, asked: Attribute, at: number): Tree<Outcome> => {
-    const childOf = (kind: Kind): Tree<Outcome> => {
+    const childOf = (kind: UserKind): Tree<Outcome> => {
       const holds = (one: Condition): boolean => placeOf(one) !== at || kind.meets.has(one)
       return grow(
         possible.map((rules) => rules.filter(({ match }) => match.every(holds))),
@@ -92,7 +95,7 @@ function growTree<Outcome>(
 
   /** The attributes before `from` are known, and have left these rules possible. */
   const grow = (given: Matching, from: number): Tree<Outcome> => {
-    const isCertain = ({ match }: Rule): boolean => match.every((one) => placeOf(one) < from)
+    const isCertain = ({ match }: FlagRule): boolean => match.every((one) => placeOf(one) < from)
     const possible = given.map((rules) => inReach(rules, isCertain))
     const open = possible.flat().flatMap(({ match }) => match.map(placeOf))
     const at = open.reduce((least, one) => (one < from ? least : Math.min(least, one)), Infinity)
@@ -115,7 +118,10 @@ function growTree<Outcome>(
 }
 
 /** A rule that takes all users hides the later ones, unless their shares decide whom an earlier one takes. */
-function inReach(rules: readonly Rule[], isCertain: (rule: Rule) => boolean): readonly Rule[] {
+function inReach(
+  rules: readonly FlagRule[],
+  isCertain: (rule: FlagRule) => boolean,
+): readonly FlagRule[] {
   const last = rules.findIndex((rule) => isWhole(rule) && isCertain(rule))
   const reached = rules.slice(0, last + 1)
   return last < 0 || reached.some(isSplit) ? rules : reached
@@ -125,7 +131,7 @@ function* audiencesIn<Outcome>(
   tree: Tree<Outcome>,
   match: readonly Condition[],
   spend: Spend,
-): Generator<Audience<Outcome>> {
+): Generator<FlagAudience<Outcome>> {
   if (!('asked' in tree)) {
     if (tree.outcome !== undefined) yield { match, outcome: tree.outcome }
     return

@@ -1,9 +1,9 @@
 /** Chooses a flag's value for one user. */
 import type { Json } from '../../core/signing/index.js'
 import { testOf } from './conditions.js'
-import { hasVariants, readTargeted, type Rule, type Targeted } from './flag.js'
+import { hasVariants, readTargeted, type FlagRule, type Targeted } from './flag.js'
 import { assign, isWhole, needsKey, orderOf, pairsOf, ruleFor, sharesOf } from './shares.js'
-import { User, type Context } from './user.js'
+import { User, type UserContext } from './user.js'
 
 export type Evaluated =
   /** `variant` is null for a flag without variants. */
@@ -23,7 +23,7 @@ export type Evaluated =
 
 export type Evaluator = (user: User) => Evaluated
 
-export const evaluateFlag = (key: string, flag: Json, context: Context): Evaluated =>
+export const evaluateFlag = (key: string, flag: Json, context: UserContext): Evaluated =>
   evaluatorOf(key, flag)(new User(context))
 
 /** Reads the flag once, so that an evaluation takes no longer for a rule with many customers. */
@@ -38,12 +38,16 @@ export function evaluatorOf(key: string, flag: Json): Evaluator {
 }
 
 /** Returns the position of the rule that gives this user their value, or undefined if none does. */
-export function decidingRuleOf(key: string, flag: Targeted, context: Context): number | undefined {
+export function decidingRuleOf(
+  key: string,
+  flag: Targeted,
+  context: UserContext,
+): number | undefined {
   const chosen = ruleChooserOf(key, flag)(new User(context))
   return typeof chosen === 'object' ? chosen.at : undefined
 }
 
-type PlacedRule = Rule & { readonly at: number }
+type PlacedRule = FlagRule & { readonly at: number }
 
 type Chosen = PlacedRule | 'no rule' | 'no key'
 

@@ -14,7 +14,7 @@ export const flagsFolder = 'flags/'
 /** The folder beside it. Where a flag's key is `true` in it, an edge gives that flag's results to anybody. */
 export const publicFlagsFolder = 'public-flags/'
 
-export interface Rule {
+export interface FlagRule {
   readonly variant: string
   /** All of them must hold. */
   readonly match: readonly Condition[]
@@ -25,7 +25,7 @@ export interface Rule {
 export interface Targeted {
   readonly variants: JsonObject
   readonly otherwise: string
-  readonly rules: readonly Rule[]
+  readonly rules: readonly FlagRule[]
 }
 
 export const hasVariants = (value: Json | undefined): value is JsonObject =>
@@ -45,7 +45,7 @@ export function readTargeted({
     typeof name === 'string' && Object.hasOwn(variants, name)
   if (!isVariant(otherwise)) return '"otherwise" must name one of the variants.'
   if (!Array.isArray(rules)) return '"rules" must be a list.'
-  const read: Rule[] = []
+  const read: FlagRule[] = []
   for (const [n, rule] of (rules as readonly Json[]).entries()) {
     if (!isObject(rule)) return `rules[${n}] must be an object.`
     const { variant, match = {}, percent, ...more } = rule

@@ -4,10 +4,10 @@ import { isLayoutPath, listOfPart, nameOfSegment } from '../../core/approval/ind
 import type { Json, JsonObject } from '../../core/signing/index.js'
 
 /** Values by path. That of a sealed one is undefined. */
-export type KnownValues = ReadonlyMap<string, Json | undefined>
+export type KnownFlagValues = ReadonlyMap<string, Json | undefined>
 
 /** All `values` are under `folder`, which has no final slash. A sealed value becomes null. */
-export function joinFolder(folder: string, values: KnownValues): JsonObject {
+export function joinFolder(folder: string, values: KnownFlagValues): JsonObject {
   const settings = [...values].filter(
     ([path]) => !isLayoutPath(path) && listOfPart(path) === undefined,
   )

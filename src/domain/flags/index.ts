@@ -10,8 +10,8 @@ export {
   type Evaluator,
 } from './evaluate.js'
 export { flagFoldersOf, flagsFolder, hasVariants, publicFlagsFolder, readTargeted } from './flag.js'
-export type { Rule, Targeted } from './flag.js'
-export { joinFolder, type KnownValues } from './folder.js'
+export type { FlagRule, Targeted } from './flag.js'
+export { joinFolder, type KnownFlagValues } from './folder.js'
 export { productOf } from './foreign.js'
 export { keepUsers, rulesToKeepUsers } from './keep-users.js'
 export { findMalformed, foldersAround, type MalformedFlag } from './malformed.js'
@@ -20,8 +20,8 @@ export {
   newlySplitOf,
   shortfallsOf,
   unreachedRulesOf,
-  type Move,
-  type Rules,
+  type FlagMove,
+  type FlagRules,
 } from './moves.js'
 export {
   flagKeyOf,
@@ -41,9 +41,9 @@ export {
   withRules,
   type Ruled,
 } from './ruled.js'
-export { isStepOf, stepOf, stepsAmong, type Step } from './steps.js'
+export { isStepOf, stepOf, stepsAmong, type FlagStep } from './steps.js'
 export { killVariantOf, toggleOf, type Toggle } from './toggle.js'
-export { User, type Context } from './user.js'
+export { User, type UserContext } from './user.js'
 export {
   flagInFolder,
   flagInValue,
@@ -51,7 +51,7 @@ export {
   percentIn,
   stepVariantOf,
   wordFor,
-  type Meaning,
+  type WordMeaning,
   type StoredFlag,
 } from './words.js'
 export {

@@ -3,7 +3,7 @@
  * shares, so rules in front that match nobody restore that order. Every version of a reader knows them.
  */
 import { compareCodeUnits, type Json, type JsonObject } from '../../core/signing/index.js'
-import type { Rule } from './flag.js'
+import type { FlagRule } from './flag.js'
 import { shortfallsOf } from './moves.js'
 import { placeKeeperOf, readRuled, withRules, type Ruled } from './ruled.js'
 import { isSplit, orderOf } from './shares.js'
@@ -28,9 +28,9 @@ export function rulesToKeepUsers(before: Ruled, after: Ruled): readonly JsonObje
   const wanted = fillPlaces(earlier.slice(0, earlier.findLastIndex(stays) + 1), later, after)
   if (wanted === undefined) return []
   const front = wanted.slice(0, countToPutInFront(wanted, later))
-  const rules = front.map((variant): Rule => ({ variant, percent: 0, match: [] }))
+  const rules = front.map((variant): FlagRule => ({ variant, percent: 0, match: [] }))
   // Where shares add up to more than 100, the order also decides which of them gives way.
-  const isShort = (all: readonly Rule[]): boolean => shortfallsOf(all)?.length !== 0
+  const isShort = (all: readonly FlagRule[]): boolean => shortfallsOf(all)?.length !== 0
   if (isShort([...rules, ...after.rules]) && !isShort(after.rules)) return []
   return front.map(placeKeeperOf)
 }

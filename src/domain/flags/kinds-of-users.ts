@@ -5,7 +5,7 @@ import { isExact, isOneOf, testOf, type Condition } from './conditions.js'
 import { scales } from './scales.js'
 import { comparable, User } from './user.js'
 
-export interface Kind {
+export interface UserKind {
   /** The conditions that hold for it. */
   readonly meets: ReadonlySet<Condition>
   /** All its values, if conditions list them. Otherwise it is empty. */
@@ -26,7 +26,7 @@ export function kindsOf(
   attribute: string,
   conditions: readonly Condition[],
   spend: Spend,
-): readonly Kind[] | undefined {
+): readonly UserKind[] | undefined {
   const listed = conditions.flatMap((one) => (isExact(one) ? one.values : []))
   if (listed.some((value) => typeof value === 'object' && value !== null)) return undefined
   const members = new Map(listed.map((value) => [comparable(value), value]))
@@ -37,7 +37,7 @@ export function kindsOf(
   if (unlisted === undefined || !spend((unlisted.length + members.size) * costOf(conditions)))
     return undefined
   const passedBy = passesOf(attribute, conditions)
-  const kinds = new Map<string, Kind & { readonly values: Json[] }>()
+  const kinds = new Map<string, UserKind & { readonly values: Json[] }>()
   const valuesLike = (passed: Passed): Json[] => {
     const key = conditions.map((one) => Number(passed.has(one))).join('')
     const kind = kinds.get(key) ?? {
@@ -128,8 +128,8 @@ function consequencesOf(test: Condition, all: readonly Condition[]): readonly Co
 export function conditionsFor(
   attribute: string,
   conditions: readonly Condition[],
-  kinds: readonly Kind[],
-  chosen: ReadonlySet<Kind>,
+  kinds: readonly UserKind[],
+  chosen: ReadonlySet<UserKind>,
   spend: Spend,
 ): readonly (readonly Condition[])[] {
   const tests = conditions.filter((one) => !isExact(one))
@@ -139,7 +139,7 @@ export function conditionsFor(
     if (kind.values.length > 0) continue
     if (!spend(kinds.length * (tests.length + 1) ** 2)) return []
     const passes = (one: Condition): boolean => kind.meets.has(one) !== one.not
-    const likeIn = (some: readonly Condition[]): readonly Kind[] =>
+    const likeIn = (some: readonly Condition[]): readonly UserKind[] =>
       kinds.filter((other) => some.every((one) => other.meets.has(one) === kind.meets.has(one)))
     const isEnough = (some: readonly Condition[]): boolean =>
       likeIn(some).every((other) => chosen.has(other) || other.values.length > 0)

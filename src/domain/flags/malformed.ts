@@ -5,7 +5,7 @@ import { isObject, membersOf } from '../../base/unknown-json.js'
 import { isPlaceholder, listOfPart, nameOfSegment } from '../../core/approval/index.js'
 import type { Json, JsonObject } from '../../core/signing/index.js'
 import { hasVariants, readTargeted } from './flag.js'
-import { joinFolder, segmentUnder, type KnownValues } from './folder.js'
+import { joinFolder, segmentUnder, type KnownFlagValues } from './folder.js'
 import { foreignText, productOf, productWithin } from './foreign.js'
 import { flagsFolderOf } from './places.js'
 
@@ -36,7 +36,7 @@ function topOf(path: string): string | undefined {
  */
 export function findMalformed(
   touched: readonly string[],
-  after: KnownValues,
+  after: KnownFlagValues,
 ): readonly MalformedFlag[] {
   const values = groupedBy(after, ([path]) => topOf(path))
   return [...groupedBy(touched, topOf)].flatMap(([top, paths]) =>
@@ -48,7 +48,7 @@ export function findMalformed(
 function findUnder(
   path: string,
   touched: readonly string[],
-  values: KnownValues,
+  values: KnownFlagValues,
   joined?: unknown,
 ): readonly MalformedFlag[] {
   const own = values.get(path)

@@ -1,7 +1,7 @@
 /** Runs flags for all possible users at once: who gets another variant, and which rules give less than they say. */
 import { compareCodeUnits } from '../../core/signing/index.js'
-import { audiencesOf, type Audience } from './audiences.js'
-import type { Rule } from './flag.js'
+import { audiencesOf, type FlagAudience } from './audiences.js'
+import type { FlagRule } from './flag.js'
 import {
   assignmentIn,
   isSplit,
@@ -13,16 +13,16 @@ import {
   sharesOf,
   unassigned,
   wholeHash,
-  type Pair,
+  type SharePair,
 } from './shares.js'
 
-export interface Rules {
-  readonly rules: readonly Rule[]
+export interface FlagRules {
+  readonly rules: readonly FlagRule[]
   /** Null if only the rules are known, as for a flag in a folder. */
   readonly otherwise: string | null
 }
 
-export interface Move {
+export interface FlagMove {
   readonly from: string | null
   readonly to: string | null
   /** Of the audience. */
@@ -34,11 +34,11 @@ const percentMin = 1e-6
 
 /** Returns undefined if the rules combine in too many ways. */
 export function movesOf(
-  before: Rules,
-  after: Rules,
-): readonly Audience<readonly Move[]>[] | undefined {
+  before: FlagRules,
+  after: FlagRules,
+): readonly FlagAudience<readonly FlagMove[]>[] | undefined {
   return audiencesOf([before.rules, after.rules], ([earlier = [], later = []]) => {
-    const moves = new Map<string, Move>()
+    const moves = new Map<string, FlagMove>()
     for (const { chosen, percent } of divide([sideOf(before, earlier), sideOf(after, later)])) {
       const from = chosen[0]?.variant ?? before.otherwise
       const to = chosen[1]?.variant ?? after.otherwise
@@ -55,7 +55,7 @@ export function movesOf(
 }
 
 /** Returns the audiences whose variant now depends on the targeting key, and did not before. */
-export function newlySplitOf(before: Rules, after: Rules): readonly Audience<true>[] {
+export function newlySplitOf(before: FlagRules, after: FlagRules): readonly FlagAudience<true>[] {
   const audiences = audiencesOf([before.rules, after.rules], ([earlier = [], later = []]) =>
     needsKey(later) && !needsKey(earlier) ? true : undefined,
   )
@@ -70,9 +70,11 @@ export interface Shortfall {
 }
 
 /** Returns undefined if the rules combine in too many ways. */
-export function shortfallsOf(rules: readonly Rule[]): readonly Audience<Shortfall>[] | undefined {
+export function shortfallsOf(
+  rules: readonly FlagRule[],
+): readonly FlagAudience<Shortfall>[] | undefined {
   const order = orderOf(rules)
-  const shortfallIn = (matching: readonly Rule[]): Shortfall | undefined => {
+  const shortfallIn = (matching: readonly FlagRule[]): Shortfall | undefined => {
     const shares = sharesOf(order, matching)
     const last = matching.findIndex(isWhole)
     const promised = sharesOf(order, matching.slice(0, last < 0 ? undefined : last))
@@ -90,13 +92,13 @@ export function shortfallsOf(rules: readonly Rule[]): readonly Audience<Shortfal
 }
 
 /** Returns the positions of the rules that take no user, although they are not at 0 %. */
-export function unreachedRulesOf(rules: readonly Rule[]): readonly number[] {
-  const reached = new Set<Rule | undefined>()
+export function unreachedRulesOf(rules: readonly FlagRule[]): readonly number[] {
+  const reached = new Set<FlagRule | undefined>()
   const isKnown = audiencesOf([rules], ([matching = []]) => {
     for (const { chosen } of divide([sideOf({ rules }, matching)])) reached.add(chosen[0])
   })
   // A list, such as a user's roles, can meet two conditions that no single value does.
-  const mayTakeLists = ({ match }: Rule): boolean =>
+  const mayTakeLists = ({ match }: FlagRule): boolean =>
     match.some((one) => 'values' in one) &&
     new Set(match.map(({ attribute }) => attribute)).size < match.length
   return [...rules.entries()].flatMap(([at, rule]) =>
@@ -106,11 +108,11 @@ export function unreachedRulesOf(rules: readonly Rule[]): readonly number[] {
 
 /** One flag, for an audience. */
 interface Side {
-  readonly matching: readonly Rule[]
-  readonly pairs: readonly Pair[]
+  readonly matching: readonly FlagRule[]
+  readonly pairs: readonly SharePair[]
 }
 
-function sideOf({ rules }: Pick<Rules, 'rules'>, matching: readonly Rule[]): Side {
+function sideOf({ rules }: Pick<FlagRules, 'rules'>, matching: readonly FlagRule[]): Side {
   return {
     matching,
     pairs: matching.some(isSplit) ? pairsOf(sharesOf(orderOf(rules), matching)) : [],
@@ -124,9 +126,9 @@ interface Part<Chosen> {
 }
 
 /** Each pair of variants has a hash of its own. This tries one hash between any two at which a result can change. */
-function divide(sides: readonly Side[]): readonly Part<Rule | undefined>[] {
-  const done: Part<Rule | undefined>[] = []
-  let parts: Iterable<Part<Rule | undefined | 'open'>> = [
+function divide(sides: readonly Side[]): readonly Part<FlagRule | undefined>[] {
+  const done: Part<FlagRule | undefined>[] = []
+  let parts: Iterable<Part<FlagRule | undefined | 'open'>> = [
     { chosen: sides.map(() => 'open'), percent: 100 },
   ]
   for (let pair = 0, isOpen = true; isOpen; pair++) {
@@ -139,7 +141,7 @@ function divide(sides: readonly Side[]): readonly Part<Rule | undefined>[] {
         const hash = Math.floor((end - width / 2) * wholeHash)
         return { width, chosen: sides.map((side) => choiceIn(side, pair, hash)) }
       })
-    const open = new Map<string, Part<Rule | undefined | 'open'>>()
+    const open = new Map<string, Part<FlagRule | undefined | 'open'>>()
     for (const part of parts) {
       for (const range of ranges) {
         const chosen = part.chosen.map((one, at) => (one === 'open' ? range.chosen[at] : one))
@@ -158,7 +160,7 @@ function divide(sides: readonly Side[]): readonly Part<Rule | undefined>[] {
   return done
 }
 
-const keyOf = (chosen: Rule | undefined | 'open', side: Side | undefined): unknown =>
+const keyOf = (chosen: FlagRule | undefined | 'open', side: Side | undefined): unknown =>
   typeof chosen === 'object' ? side?.matching.indexOf(chosen) : chosen
 
 /** Returns fractions of the hash range. */
@@ -171,7 +173,11 @@ function cutsOf({ matching, pairs }: Side, at: number): readonly number[] {
   })
 }
 
-function choiceIn({ matching, pairs }: Side, at: number, hash: number): Rule | undefined | 'open' {
+function choiceIn(
+  { matching, pairs }: Side,
+  at: number,
+  hash: number,
+): FlagRule | undefined | 'open' {
   const pair = pairs[at]
   const assignment = pair === undefined ? unassigned : assignmentIn(pair, hash)
   return assignment === undefined ? 'open' : ruleFor(matching, assignment)

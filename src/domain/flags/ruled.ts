@@ -1,11 +1,11 @@
 /** Reads the two kinds of value that hold rules: a flag with variants, and the list of a flag that is stored as a folder. */
 import { membersOf, textOf } from '../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../core/signing/index.js'
-import { hasVariants, readTargeted, type Rule, type Targeted } from './flag.js'
+import { hasVariants, readTargeted, type FlagRule, type Targeted } from './flag.js'
 import { flagOfRulesPath } from './places.js'
 
 export interface Ruled {
-  readonly rules: readonly Rule[]
+  readonly rules: readonly FlagRule[]
   /** The same rules as they are stored. */
   readonly written: readonly JsonObject[]
   /** Absent for a list of rules. */
@@ -40,12 +40,12 @@ export const placeKeeperOf = (variant: string): JsonObject => ({
   variant,
 })
 
-export function isPlaceKeeper({ match: [only, other], percent }: Rule): boolean {
+export function isPlaceKeeper({ match: [only, other], percent }: FlagRule): boolean {
   const isEmpty = only?.test === 'is' && !only.not && only.values.length === 0
   return isEmpty && only.attribute === 'nobody' && other === undefined && percent === 0
 }
 
-export const isForAll = ({ match, percent }: Rule): boolean =>
+export const isForAll = ({ match, percent }: FlagRule): boolean =>
   match.length === 0 && percent === undefined
 
 /** Returns the variant of a list that only gives all users one. That is the kill switch of a flag in a folder. */

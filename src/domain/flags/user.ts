@@ -1,17 +1,17 @@
 /** The attributes of the user for whom a flag is evaluated. */
 
 /** The attributes of a user, including `targetingKey`. */
-export type Context = Readonly<Record<string, unknown>>
+export type UserContext = Readonly<Record<string, unknown>>
 
 /** A context whose attributes are read once, however many rules and flags ask for them. */
 export class User {
   /** Undefined if the context has none. */
   readonly targetingKey: string | undefined
-  readonly #context: Context
+  readonly #context: UserContext
   #items: Map<string, ReadonlySet<unknown>> | undefined
   #read: Map<string, Map<unknown, readonly unknown[]>> | undefined
 
-  constructor(context: Context) {
+  constructor(context: UserContext) {
     const given = context['targetingKey']
     const key = typeof given === 'boolean' ? undefined : comparable(given)
     this.targetingKey = typeof key === 'string' && key !== '' ? key : undefined

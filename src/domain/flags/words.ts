@@ -40,7 +40,7 @@ export function percentIn(word: string): number | undefined {
   return digits === undefined ? undefined : Number(digits)
 }
 
-export type Meaning = { readonly kind: 'value'; readonly value: Json } | Refused
+export type WordMeaning = { readonly kind: 'value'; readonly value: Json } | Refused
 
 interface Refused {
   /** `unfit` is a plain value that the flag's readers do not expect. `refused` cannot be stored as it is meant. */
@@ -50,7 +50,7 @@ interface Refused {
 }
 
 /** `plain` is what the word means at any other path. It never guesses between two meanings. */
-export function meaningOfWord(stored: StoredFlag, word: string, plain: Json): Meaning {
+export function meaningOfWord(stored: StoredFlag, word: string, plain: Json): WordMeaning {
   const { variants } = stored.flag
   const percent = percentIn(word)
   if (!Object.hasOwn(variants, word))
@@ -68,7 +68,7 @@ const asJson = 'Write the whole value as JSON.'
 const refused = (why: string, next: string): Refused => ({ kind: 'refused', why, next })
 const isFolder = ({ value }: StoredFlag): boolean => Array.isArray(value)
 
-function ofVariant(stored: StoredFlag, variant: string): Meaning {
+function ofVariant(stored: StoredFlag, variant: string): WordMeaning {
   if (isFolder(stored)) return { kind: 'value', value: [{ variant }] }
   const { variants } = stored.flag
   const value = variants[variant] ?? null
@@ -81,7 +81,7 @@ function ofVariant(stored: StoredFlag, variant: string): Meaning {
     : { kind: 'value', value }
 }
 
-function ofPlain(stored: StoredFlag, word: string, plain: Json): Meaning {
+function ofPlain(stored: StoredFlag, word: string, plain: Json): WordMeaning {
   const { variants } = stored.flag
   const names = Object.keys(variants)
   const next = `Write a percentage such as 10%, or a variant: ${firstFew(names, 8, (name) => JSON.stringify(name).slice(1, -1))}.`
@@ -112,7 +112,7 @@ const typeOf = (value: Json): string =>
 const hasTypeOf = (variants: JsonObject, plain: Json): boolean =>
   Object.values(variants).some((value) => typeOf(value) === typeOf(plain))
 
-function ofPercent(stored: StoredFlag, percent: number): Meaning {
+function ofPercent(stored: StoredFlag, percent: number): WordMeaning {
   if (percent > 100) return refused('A percentage is at most 100.', 'Write one from 0% to 100%.')
   const variant = stepVariantOf(stored, percent)
   if (typeof variant !== 'string') return variant

@@ -1,6 +1,6 @@
 /** Readers for the files that people write or export: documents, settings, dates and time series. */
 export { readChecksums, type Checksum } from './checksums.js'
-export { Fields } from './documents/fields.js'
+export { DocumentFields } from './documents/fields.js'
 export { policyAsSigned } from './documents/policy-spelling.js'
 export { parseDocumentText, readDocument } from './documents/read-document.js'
 export { readSchemaFile, type SchemaFile } from './documents/read-schema.js'
@@ -9,7 +9,7 @@ export {
   readBytes,
   readJsonBytes,
   readTextFile,
-  textOf,
+  decodeFile,
 } from './documents/read-text.js'
 export { convertFlags, type ConvertedFlags } from './flags/convert-flags.js'
 export { momentText, parseMoment, parseMomentInFile } from './parse-moment.js'
@@ -21,14 +21,14 @@ export {
   inFormat,
   isRawMap,
   ParseError,
-  Plain,
+  PlainValue,
   remarksOn,
   valueAt,
   type RawValue,
   type RawMap,
 } from './settings/raw-value.js'
 export { editSettings } from './settings/edit/edit-settings.js'
-export { makeLayout, needsOrder, type Placed } from './settings/make-layout.js'
+export { makeLayout, needsOrder, type PlacedSetting } from './settings/make-layout.js'
 export { treeAsParsed } from './settings/flat-names.js'
 export { closedJson, closedText, readBack } from './settings/read-back.js'
 export {
@@ -56,7 +56,12 @@ export {
   withoutFilledMappings,
 } from './settings/tree.js'
 export { formatOf, settingsFormats, type SettingsFormat } from './settings/formats.js'
-export { parseTyped, readValues, readValuesText, type Reading } from './settings/read-values.js'
+export {
+  parseTyped,
+  readValues,
+  readValuesText,
+  type SettingsReading,
+} from './settings/read-values.js'
 export type { ConfigurationFile, FileSetting, Unread } from './settings/flat-settings.js'
 export { readManifest } from './kubernetes/read-manifest.js'
 export { summarizePlan } from './infrastructure-plan.js'

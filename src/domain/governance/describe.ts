@@ -37,7 +37,7 @@ import {
   describePerson,
   keySubject,
 } from './people/identities.js'
-import { describeService, describeSignal } from './monitoring.js'
+import { describeService, describeMetric } from './monitoring.js'
 import { describePolicies, type PolicyEdit } from './policies/policies.js'
 import { describeFreeze, describeReaders } from './restrictions.js'
 import { describeSchema } from './schemas/schema.js'
@@ -117,7 +117,7 @@ const describers: {
   schema: (edit, _context, globs) => [`Schema ${edit.name}`, describeSchema(edit, globs)],
   node: (edit) => [`Node ${edit.name}`, describeNode(edit)],
   service: (edit, ...rest) => [`Service ${edit.name}`, describeService(edit, ...rest)],
-  signal: (edit) => [`Metric ${edit.name}`, describeSignal(edit)],
+  signal: (edit) => [`Metric ${edit.name}`, describeMetric(edit)],
   readers: (edit, _context, globs) => [
     `Read restriction ${edit.name}`,
     describeReaders(edit, globs),

@@ -12,7 +12,7 @@ export { schemaFaults } from './policies/policy-schema.js'
 export { describeLogin } from './restrictions.js'
 export { warnOfIdleParts } from './schemas/idle-schema.js'
 export { shorterForms } from './schemas/shorten-schema.js'
-export { uncheckedIn, type Unchecked } from './schemas/unchecked-keywords.js'
+export { uncheckedIn, type UncheckedKeyword } from './schemas/unchecked-keywords.js'
 export {
   actionsText,
   allowedText,

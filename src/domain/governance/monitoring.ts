@@ -1,11 +1,11 @@
-/** The wording of signals and services. */
+/** The wording of metrics and services. */
 import type {
   Amount,
   Service,
   ServiceCall,
-  Signal,
-  SignalSource,
-  SourceUnits,
+  Metric,
+  MetricSource,
+  SourceReplicas,
 } from '../../core/approval/documents/types.js'
 import { defaultPrefixesIn, readsOfDefaultPrefixes } from '../../core/approval/index.js'
 import {
@@ -31,7 +31,7 @@ import {
 import type { Globs } from './globs.js'
 import { length } from './policies/rule.js'
 
-const source: Wording<SignalSource> = {
+const source: Wording<MetricSource> = {
   id: inSubject,
   kind: (before, after = 'push') => [
     clause(`is of kind ${after}${insteadOf(before)}`, 'monitoring'),
@@ -41,7 +41,7 @@ const source: Wording<SignalSource> = {
     (services) => clause(`${services} can post samples`, 'monitoring'),
     (services) => clause(`${services} can no longer post samples`, 'monitoring'),
   ),
-  units: nested<SourceUnits>({
+  units: nested<SourceReplicas>({
     total: (before, after) => [
       clause(
         after === undefined
@@ -56,25 +56,25 @@ const source: Wording<SignalSource> = {
 
 const directions = { up: 'a rise', down: 'a fall', either: 'a rise or a fall' }
 
-type Threshold = NonNullable<Signal['threshold']>
+type Threshold = NonNullable<Metric['threshold']>
 
 /** Adding or removing a threshold changes what counts as bad, so either may hide harm. */
-const threshold: FieldWording<Threshold, Signal> = (before, after, signals) => {
-  const text = ({ milli, of, samples }: Threshold, signal: Signal | undefined): string =>
-    `${of} of ${samples} samples are ${signal?.direction === 'down' ? 'below' : 'above'} ${milli / 1000}`
-  const old = before && text(before, signals.before)
+const threshold: FieldWording<Threshold, Metric> = (before, after, metrics) => {
+  const text = ({ milli, of, samples }: Threshold, metric: Metric | undefined): string =>
+    `${of} of ${samples} samples are ${metric?.direction === 'down' ? 'below' : 'above'} ${milli / 1000}`
+  const old = before && text(before, metrics.before)
   if (after === undefined) return [clause(`no longer fires when ${old ?? ''}`, 'monitoring')]
-  const sign = signals.after?.direction === 'down' ? -1 : 1
+  const sign = metrics.after?.direction === 'down' ? -1 : 1
   const isAsLow =
     before !== undefined &&
     sign * after.milli <= sign * before.milli &&
     after.of <= before.of &&
     after.samples >= before.samples
-  const said = `fires when ${text(after, signals.after)}${insteadOf(old && `when ${old}`)}`
+  const said = `fires when ${text(after, metrics.after)}${insteadOf(old && `when ${old}`)}`
   return [clause(said, !isAsLow && 'monitoring')]
 }
 
-const signal: Wording<Signal> = {
+const metric: Wording<Metric> = {
   name: () => [clause('is new')],
   direction: (before, after = 'either') => [
     clause(
@@ -95,7 +95,7 @@ const signal: Wording<Signal> = {
   ),
   threshold,
   // An added source could outvote the others by always reporting good values.
-  sources: items<SignalSource>(
+  sources: items<MetricSource>(
     ({ id }) => id,
     (id, before, after) => {
       if (after === undefined) return [clause(`the source ${id} is removed`, 'monitoring')]
@@ -107,11 +107,11 @@ const signal: Wording<Signal> = {
   unit: quoted('its replica'),
 }
 
-export function describeSignal({ before, after }: Sides<Signal>): readonly Clause[] {
+export function describeMetric({ before, after }: Sides<Metric>): readonly Clause[] {
   if (after === undefined) {
     return [clause('is deleted, so it can no longer trigger a rollback', 'rollback')]
   }
-  const clauses = compareFields(signal, before, after)
+  const clauses = compareFields(metric, before, after)
   return before === undefined ? clauses.map(unmarked) : clauses
 }
 
@@ -151,7 +151,7 @@ export function describeService(
   { isClaimed }: DescriptionContext,
   globs: Globs,
 ): readonly Clause[] {
-  // A change is blamed through the signals of the services that read its paths.
+  // A change is blamed through the metrics of the services that read its paths.
   const isWatched = (before?.signals ?? []).length > 0
   const wording: Wording<Service> = {
     name: () => [clause(after === undefined ? 'is deleted' : 'is new')],
@@ -179,8 +179,8 @@ export function describeService(
     ),
     signals: names(
       (text, added) =>
-        // A second claim hides the signal's owner, and so the changes that may be to blame.
-        added.some((signal) => isClaimed?.(signal))
+        // A second claim hides the metric's owner, and so the changes that may be to blame.
+        added.some((metric) => isClaimed?.(metric))
           ? clause(
               `its health is read from ${text}, which another service claims too`,
               'monitoring',

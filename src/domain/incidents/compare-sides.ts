@@ -5,12 +5,12 @@
 import { mannWhitney, medianOf, shiftBetween, type Direction } from './statistics.js'
 
 /** Both sides are sampled over the same period. */
-export interface Sides {
+export interface BlameSides {
   readonly without: readonly number[]
   readonly with: readonly number[]
 }
 
-export interface Comparison {
+export interface SidesComparison {
   readonly verdict: 'pass' | 'high' | 'low' | 'no data'
   /** How much higher the signal is with the change. It is 0 if there is too little data. */
   readonly shift: number
@@ -31,7 +31,7 @@ const shareMin = 0.05
 const samplesMax = 500
 
 /** `direction` says which difference is bad. Missing samples (NaN) are ignored. */
-export function compareSides(direction: Direction, sides: Sides): Comparison {
+export function compareSides(direction: Direction, sides: BlameSides): SidesComparison {
   const [before, after] = [comparable(sides.without), comparable(sides.with)]
   const counted = { without: before.length, with: after.length }
   if (Math.min(before.length, after.length) < samplesMin) {

@@ -1,5 +1,5 @@
 /** Reads the evidence that a detector signs with its statement about a change, and draws its samples as text. */
-import type { UnitProblemKind } from '../../core/approval/index.js'
+import type { ReplicaProblemKind } from '../../core/approval/index.js'
 import { maxOf, minOf } from '../../base/lists.js'
 import { upperMedianOf } from '../../base/numbers.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
@@ -7,14 +7,14 @@ import type { Json } from '../../core/signing/index.js'
 import type { Sample } from './statistics.js'
 import type { Straggler } from '../rollouts/index.js'
 
-export interface Evidence {
+export interface IncidentEvidence {
   /** One sentence about what the detector saw. */
   readonly why: string
   /** Why the detector blames this change and no other. */
   readonly blamed: string
   readonly unit: string
   readonly sources: readonly EvidenceSource[]
-  /** Some of the units that failed, if their reports are the trigger. */
+  /** Some of the replicas that failed, if their reports are the trigger. */
   readonly stragglers: readonly Straggler[]
 }
 
@@ -27,7 +27,7 @@ const samplesMax = 1000
 const stragglersMax = 20
 
 /** Reads evidence leniently. Its form was never validated, so parts that do not fit are omitted. */
-export function readEvidence(json: Json | undefined): Evidence {
+export function readEvidence(json: Json | undefined): IncidentEvidence {
   const { why, blamed, unit, sources, stragglers } = membersOf(json)
   return {
     why: textOf(why),
@@ -37,11 +37,11 @@ export function readEvidence(json: Json | undefined): Evidence {
       const { id, samples } = membersOf(source)
       return { id: textOf(id), samples: listOf(samples).slice(-samplesMax).flatMap(sampleOf) }
     }),
-    stragglers: listOf(stragglers).slice(0, stragglersMax).flatMap(failedUnitOf),
+    stragglers: listOf(stragglers).slice(0, stragglersMax).flatMap(failedReplicaOf),
   }
 }
 
-const problemKinds: readonly UnitProblemKind[] = [
+const problemKinds: readonly ReplicaProblemKind[] = [
   'refused',
   'failing',
   'reverted',
@@ -49,7 +49,7 @@ const problemKinds: readonly UnitProblemKind[] = [
   'died',
 ]
 
-function failedUnitOf(json: unknown): readonly Straggler[] {
+function failedReplicaOf(json: unknown): readonly Straggler[] {
   const { unit, person, state: given, revision, since, why } = membersOf(json)
   const state = problemKinds.find((kind) => kind === given)
   if (state === undefined || typeof revision !== 'number' || !isMoment(since)) return []

@@ -1,20 +1,20 @@
-/** Finds the active change that made a signal go bad, if the evidence is clear. */
+/** Finds the active change that made a metric go bad, if the evidence is clear. */
 import { maxOf, minOf } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { blame, type SuspectVerdict } from './blame/blame.js'
-import type { Call, Series } from './blame/incident.js'
-import type { HealthProblem, SignalAlert, SignalState } from './signal-alert.js'
+import type { BlamedCall, BlameSeries } from './blame/incident.js'
+import type { HealthProblem, MetricAlert, MetricState } from './signal-alert.js'
 import type { Direction } from './statistics.js'
 
-export interface BlameContext extends SignalContext {
+export interface BlameContext extends MetricContext {
   readonly signal: {
     readonly name: string
     readonly direction: Direction
     readonly intervalMs: number
   }
   readonly changes: readonly CandidateChange[]
-  readonly calls: readonly Call[]
-  readonly series: readonly Series[]
+  readonly calls: readonly BlamedCall[]
+  readonly series: readonly BlameSeries[]
 }
 
 export interface Culprit {
@@ -38,7 +38,7 @@ const freshMs = 10_000
  * Blames the only change that is not ruled out, or the only one that took effect just before the symptom. Of two
  * simultaneous changes neither is blamed: rolling back the healthy one would do harm and leave the bad one active.
  */
-export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit {
+export function findCulprit(alert: MetricAlert, context: BlameContext): Culprit {
   const { signal } = context
   const { suspects, vetoes, began, explainsAll } = evaluateSuspects(alert, context.changes, context)
   const noCulprit = (why: string, suspected: string | null = null): Culprit => ({
@@ -88,7 +88,7 @@ export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit 
 }
 
 function rank(
-  { latest }: SignalAlert,
+  { latest }: MetricAlert,
   { signal, service, changes, calls, series }: BlameContext,
   vetoes: ReadonlyMap<string, string>,
 ): readonly SuspectVerdict[] {
@@ -117,18 +117,18 @@ export interface CandidateChange {
   readonly at: number
   /** The services that read what the change wrote. Empty if none is known. */
   readonly services: readonly string[]
-  /** The signals that can currently trigger its rollback. */
+  /** The metrics that can currently trigger its rollback. */
   readonly triggers: readonly string[]
   /** The later change that has written all its paths. */
   readonly replacedBy?: string
 }
 
-interface SignalContext {
-  /** The signal that raised the alert, and its service. The service is empty if it is not known. */
+interface MetricContext {
+  /** The metric that raised the alert, and its service. The service is empty if it is not known. */
   readonly signal: { readonly name: string }
   readonly service: string
-  /** All signals that this node receives. */
-  readonly signals: readonly SignalState[]
+  /** All metrics that this node receives. */
+  readonly signals: readonly MetricState[]
   /** Returns true if `caller` calls `callee` directly or indirectly, or if both are the same service. */
   readonly dependsOn: (caller: string, callee: string) => boolean
 }
@@ -137,25 +137,25 @@ interface Evaluation {
   readonly suspects: readonly CandidateChange[]
   /** The reason why each other change is ruled out, by change id. */
   readonly vetoes: ReadonlyMap<string, string>
-  /** The earliest onset among the bad signals that may share a cause. */
+  /** The earliest onset among the bad metrics that may share a cause. */
   readonly began: number
   readonly explainsAll: (change: CandidateChange) => boolean
 }
 
-interface BadSignal extends HealthProblem, Pick<SignalState, 'name' | 'service'> {}
+interface BadMetric extends HealthProblem, Pick<MetricState, 'name' | 'service'> {}
 
-/** A signal that went bad more than this long before the alert's signal belongs to another incident. */
+/** A metric that went bad more than this long before the alert's metric belongs to another incident. */
 const togetherMs = 5 * 60_000
 
 /**
  * Rules out changes. A bad change degrades the services that read it and their callers. So a change is ruled out if it
- * does not explain a bad signal, or if its own services are healthy. Where the services are not known, a change is
- * assumed to affect the signals that can trigger its rollback.
+ * does not explain a bad metric, or if its own services are healthy. Where the services are not known, a change is
+ * assumed to affect the metrics that can trigger its rollback.
  */
 function evaluateSuspects(
-  alert: SignalAlert,
+  alert: MetricAlert,
   changes: readonly CandidateChange[],
-  context: SignalContext,
+  context: MetricContext,
 ): Evaluation {
   const bad = badTogether(alert, context)
   const vetoes = new Map<string, string>()
@@ -177,11 +177,11 @@ function evaluateSuspects(
   }
 }
 
-/** Returns the bad signals of this incident, with the alert's signal first. */
+/** Returns the bad metrics of this incident, with the alert's metric first. */
 function badTogether(
-  { since, confirmed }: SignalAlert,
-  { signal: { name }, service, signals }: SignalContext,
-): readonly BadSignal[] {
+  { since, confirmed }: MetricAlert,
+  { signal: { name }, service, signals }: MetricContext,
+): readonly BadMetric[] {
   const others = signals.flatMap(({ problem, ...one }) =>
     problem !== null && one.name !== name && problem.since >= since - togetherMs
       ? [{ ...one, ...problem }]
@@ -192,10 +192,10 @@ function badTogether(
 
 const isDescribed = (
   { services }: CandidateChange,
-  { service }: Pick<BadSignal, 'service'>,
+  { service }: Pick<BadMetric, 'service'>,
 ): boolean => service !== '' && services.length > 0
 
-function explains(change: CandidateChange, bad: BadSignal, { dependsOn }: SignalContext): boolean {
+function explains(change: CandidateChange, bad: BadMetric, { dependsOn }: MetricContext): boolean {
   const { services, triggers } = change
   return isDescribed(change, bad)
     ? services.some((one) => dependsOn(bad.service, one))
@@ -204,8 +204,8 @@ function explains(change: CandidateChange, bad: BadSignal, { dependsOn }: Signal
 
 function vetoOf(
   change: CandidateChange,
-  bad: readonly BadSignal[],
-  context: SignalContext,
+  bad: readonly BadMetric[],
+  context: MetricContext,
 ): string | undefined {
   const { services, triggers } = change
   const { signals, dependsOn } = context
@@ -235,11 +235,11 @@ function vetoOf(
     : `${services.join(' and ')} ${services.length === 1 ? 'is' : 'are'} healthy`
 }
 
-/** Rules out a change that took effect after two bad samples, counted across signals. One may be chance. */
+/** Rules out a change that took effect after two bad samples, counted across metrics. One may be chance. */
 function vetoByTime(
   change: CandidateChange,
-  bad: readonly BadSignal[],
-  context: SignalContext,
+  bad: readonly BadMetric[],
+  context: MetricContext,
 ): string | undefined {
   const isKnown = isDescribed(change, context)
   const [, second = Infinity] = bad
@@ -249,13 +249,13 @@ function vetoByTime(
   return change.at > second ? 'the symptom began before it' : undefined
 }
 
-/** Rules out a change with a healthy trigger signal, if another change has all of its bad triggers and more. */
+/** Rules out a change with a healthy trigger metric, if another change has all of its bad triggers and more. */
 function vetoByBetterFit(
   change: CandidateChange,
   others: readonly CandidateChange[],
-  bad: readonly BadSignal[],
+  bad: readonly BadMetric[],
 ): string | undefined {
-  const badOf = ({ triggers }: CandidateChange): readonly BadSignal[] =>
+  const badOf = ({ triggers }: CandidateChange): readonly BadMetric[] =>
     bad.filter(({ name }) => triggers.includes(name))
   const own = badOf(change)
   if (own.length === change.triggers.length) return undefined
@@ -277,7 +277,7 @@ export interface BlameRecord {
 interface ActionContext {
   /** False if the change is only one of several suspects. */
   readonly isBlamed: boolean
-  /** True for a signed rule (a threshold, or a silent critical signal), and false for anomaly detection. */
+  /** True for a signed rule (a threshold, or a silent critical metric), and false for anomaly detection. */
   readonly isSignedRule: boolean
   readonly record: BlameRecord
   /** True if the change cannot be rolled back because one of its paths was written since. */

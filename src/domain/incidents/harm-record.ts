@@ -1,4 +1,4 @@
-/** Follows the units that fail with one change or its rollback, to tell when the harm began and what ended it. */
+/** Follows the replicas that fail with one change or its rollback, to tell when the harm began and what ended it. */
 import type { Ending, Ms, ReportTerms, Revision } from '../../core/approval/index.js'
 import { eachInSteps, filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
@@ -8,20 +8,20 @@ import {
   firstHarmOf,
   type Reach,
   countingReporters,
-  type Documents,
+  type ReporterDocuments,
   isReached,
-  standingsOf,
-  type Standing,
-  type KnownUnit,
+  progressOfReplicas,
+  type ReplicaProgress,
+  type KnownReplica,
   allOf,
   reportersOf,
 } from '../rollouts/index.js'
 
-/** The units of a service recover for the same reason, so a sample finds it. */
+/** The replicas of a service recover for the same reason, so a sample finds it. */
 const followedMax = 32
-/** A health check may go on failing for this long after the unit has taken good values. */
+/** A health check may go on failing for this long after the replica has taken good values. */
 const healingMs = 15_000
-/** A running unit that has not said so is assumed to have tried new values after this time. */
+/** A running replica that has not said so is assumed to have tried new values after this time. */
 const restartMs = 60_000
 
 type Cure = Omit<Ending, 'failedWith'>
@@ -30,63 +30,67 @@ interface Round {
   readonly reach: Reach
   /** Without terms, every key's reports count. */
   readonly reports: ReportTerms | undefined
-  readonly reads: Documents
+  readonly reads: ReporterDocuments
   readonly history: History
   readonly nowMs: Ms
 }
 
 export class HarmRecord {
-  /** A lost host may have nothing to do with the change, so silence counts only if no unit has reported a problem. */
+  /** A lost host may have nothing to do with the change, so silence counts only if no replica has reported a problem. */
   readonly #reported = new Harm()
   readonly #silent = new Harm()
-  /** When a unit was last seen with a problem. */
+  /** When a replica was last seen with a problem. */
   seenAt: Ms = -Infinity;
 
-  /** Until the rollback, the units that have or had a problem are enough. */
-  *observe(units: readonly KnownUnit[], round: Round): Steps<void> {
+  /** Until the rollback, the replicas that have or had a problem are enough. */
+  *observe(replicas: readonly KnownReplica[], round: Round): Steps<void> {
     const { reach, reports = { from: [], applied: 100 }, reads, history } = round
-    const readers = yield* filterInSteps(units, (unit) => reach.isReadBy(unit))
+    const readers = yield* filterInSteps(replicas, (replica) => reach.isReadBy(replica))
     if (readers.length === 0) return
     const criteria = { delivery: reach.change.delivery, applied: reports.applied, history }
     const counts = countingReporters(reads, reports)
     const standings = allOf(
-      yield* reportersOf(yield* standingsOf(reach, readers), counts, criteria),
+      yield* reportersOf(yield* progressOfReplicas(reach, readers), counts, criteria),
     )
     const reached = yield* filterInSteps(standings, isReached)
     const recent = yield* filterInSteps(reached, (one) => !isProblemOlder(one, history))
-    // As for the recovery, older problems count if all units have one.
+    // As for the recovery, older problems count if all replicas have one.
     const areAllOlder = recent.length === 0 && reach.change.rolledBackAt !== undefined
     const failed = yield* filterInSteps(
       areAllOlder ? reached : recent,
       ({ state, unit }) => state === unit.problem?.kind,
     )
     if (failed.length > 0) this.seenAt = round.nowMs
-    const isSilent = ({ state }: Standing): boolean => state === 'silent'
+    const isSilent = ({ state }: ReplicaProgress): boolean => state === 'silent'
     const reported = yield* filterInSteps(failed, (one) => !isSilent(one))
     yield* this.#reported.observe(reported, standings, round)
     yield* this.#silent.observe(yield* filterInSteps(failed, isSilent), standings, round)
   }
 
-  /** True if the units that failed have all come back. */
+  /** True if the replicas that failed have all come back. */
   isOver(): boolean {
     return this.#reported.isOver() && this.#silent.isOver()
   }
 
-  /** Call it once the units have recovered. Returns undefined if none had failed. */
+  /** Call it once the replicas have recovered. Returns undefined if none had failed. */
   outcome(): { readonly harmedAt: Ms; readonly ending: Ending } | undefined {
     return this.#reported.outcome() ?? this.#silent.outcome()
   }
 }
 
 class Harm {
-  /** The units that have not recovered, as each was last seen with its problem. */
-  readonly #followed = new Map<string, KnownUnit>()
+  /** The replicas that have not recovered, as each was last seen with its problem. */
+  readonly #followed = new Map<string, KnownReplica>()
   #since: Ms = Infinity
   #failedWith: Ending['failedWith'] | undefined
-  /** That of the unit which recovered last. */
+  /** That of the replica which recovered last. */
   #cure: Cure | undefined;
 
-  *observe(failed: readonly Standing[], all: readonly Standing[], round: Round): Steps<void> {
+  *observe(
+    failed: readonly ReplicaProgress[],
+    all: readonly ReplicaProgress[],
+    round: Round,
+  ): Steps<void> {
     const { rolledBackAt = Infinity } = round.reach.change
     if (failed.length > 0) this.#since = Math.min(this.#since, round.nowMs, firstHarmOf(failed))
     const gone = new Map(this.#followed)
@@ -101,7 +105,7 @@ class Harm {
       gone.delete(key)
     })
     if (gone.size === 0) return
-    const newest = new Map<string, KnownUnit>()
+    const newest = new Map<string, KnownReplica>()
     yield* eachInSteps(all, ({ state, unit }) => {
       if (unit.presence !== 'reporting' || unit.isReplaced || state === 'silent') return
       const before = gone.get(keyOf(unit))
@@ -112,7 +116,7 @@ class Harm {
         newest.set(serviceOf(unit), unit)
       }
     })
-    // A supervisor may start a failed unit again under another name.
+    // A supervisor may start a failed replica again under another name.
     for (const before of gone.values()) {
       const successor = newest.get(serviceOf(before))
       if (successor === undefined || successor.startedAt < before.heardAt) continue
@@ -120,8 +124,8 @@ class Harm {
     }
   }
 
-  #recover(before: KnownUnit, now: KnownUnit, round: Round): void {
-    // A unit in a crash loop looks well between two crashes. After a rollback, the tally waits for that.
+  #recover(before: KnownReplica, now: KnownReplica, round: Round): void {
+    // A replica in a crash loop looks well between two crashes. After a rollback, the tally waits for that.
     if (now.isSettling && round.reach.change.rolledBackAt === undefined) return
     this.#followed.delete(keyOf(before))
     this.#cure = cureOf(before, now.revision, round)
@@ -138,13 +142,13 @@ class Harm {
   }
 }
 
-const serviceOf = ({ person, reads }: KnownUnit): string => `${person} ${reads.join(' ')}`
-const keyOf = (unit: KnownUnit): string => `${serviceOf(unit)} ${unit.unit}`
-const firstRevisionOf = ({ trouble, problem }: KnownUnit): Revision =>
+const serviceOf = ({ person, reads }: KnownReplica): string => `${person} ${reads.join(' ')}`
+const keyOf = (replica: KnownReplica): string => `${serviceOf(replica)} ${replica.unit}`
+const firstRevisionOf = ({ trouble, problem }: KnownReplica): Revision =>
   (trouble?.first ?? problem)?.revision ?? 0
 
-/** Credits the last thing that reached the unit, unless it began to fail with that, or went on failing with it. */
-function cureOf(failed: KnownUnit, wellRevision: Revision, round: Round): Cure {
+/** Credits the last thing that reached the replica, unless it began to fail with that, or went on failing with it. */
+function cureOf(failed: KnownReplica, wellRevision: Revision, round: Round): Cure {
   const { at, cure } = lastArrival(failed, wellRevision, round)
   const { kind, revision = 0 } = failed.problem ?? {}
   const isOlderThan = (ms: number): boolean => round.history.revisionAt(round.nowMs - ms) >= at
@@ -157,18 +161,21 @@ function cureOf(failed: KnownUnit, wellRevision: Revision, round: Round): Cure {
 
 /** If one entry activates a change and rolls another back, this returns the change. */
 function lastArrival(
-  unit: KnownUnit,
+  replica: KnownReplica,
   upTo: Revision,
   { reach: own, history }: Round,
 ): { readonly at: Revision; readonly cure: Cure } {
   let last: ReturnType<typeof lastArrival> = { at: 0, cure: { by: 'units' } }
   // The newest come first, so that the others take no hash.
   for (const reach of history.changes.toReversed()) {
-    if (!reach.mayDeliverAfter(last.at) || !reach.isReadBy(unit)) continue
+    if (!reach.mayDeliverAfter(last.at) || !reach.isReadBy(replica)) continue
     const { delivery, rolledBackAt = Infinity } = reach.change
     const { changeId } = delivery
     const by = rolledBackAt <= upTo ? 'rollback' : 'change'
-    const at = Math.max(reach.deliveredAt(unit) ?? Infinity, by === 'rollback' ? rolledBackAt : 0)
+    const at = Math.max(
+      reach.deliveredAt(replica) ?? Infinity,
+      by === 'rollback' ? rolledBackAt : 0,
+    )
     if (at <= last.at || at > upTo) continue
     const isCause = by === 'change' && changeId === own.change.delivery.changeId
     last = { at, cure: isCause ? { by: 'units' } : { by, changeId } }

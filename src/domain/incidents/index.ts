@@ -1,22 +1,22 @@
 /** Detects bad metrics and unhealthy nodes, and finds the change that probably caused an incident. */
 export { medianOf, type Direction, type Sample } from './statistics.js'
 
-export { explain, type Verdict } from './detection/verdict.js'
+export { explain, type DetectorVerdict } from './detection/verdict.js'
 export { Detector, settingsFor } from './detection/detector.js'
 export {
   alertOf,
   healthProblemOf,
   silenceOf,
   SourceWatch,
-  unitsAlertOf,
+  replicasAlertOf,
   type ComparedSource,
   type HealthProblem,
-  type SignalAlert,
-  type SignalState,
+  type MetricAlert,
+  type MetricState,
 } from './signal-alert.js'
 export { HarmRecord } from './harm-record.js'
-export { compareSides, type Comparison } from './compare-sides.js'
-export { UnitComparison, type UnitsVerdict } from './unit-comparison.js'
+export { compareSides, type SidesComparison } from './compare-sides.js'
+export { ReplicaComparison, type ReplicasVerdict } from './unit-comparison.js'
 export type { Round } from './usual-values.js'
 
 export {
@@ -27,8 +27,8 @@ export {
   type BlameRecord,
 } from './find-culprit.js'
 export { blame } from './blame/blame.js'
-export { callGraph, type Call, type Series } from './blame/incident.js'
-export { readEvidence, sparkline, type Evidence, type EvidenceSource } from './evidence.js'
+export { callGraph, type BlamedCall, type BlameSeries } from './blame/incident.js'
+export { readEvidence, sparkline, type IncidentEvidence, type EvidenceSource } from './evidence.js'
 
 export {
   breakWindowMs,

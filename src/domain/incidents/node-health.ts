@@ -42,7 +42,7 @@ export const pauseWindowMs = 10_000
 export const breakWindowMs = 60_000
 
 /** One measurement of one node, relative to its limit. */
-export interface Finding {
+export interface NodeFinding {
   readonly symptom: NodeSymptom
   /** The value divided by the limit. A ratio of 1 or more is a symptom. */
   readonly excess: number
@@ -139,7 +139,7 @@ export function examine(
   { voters, learners }: Membership,
   latest: ReadonlyMap<string, Vitals>,
   duty: NodeDuty = 'serve',
-): ReadonlyMap<string, readonly Finding[]> {
+): ReadonlyMap<string, readonly NodeFinding[]> {
   const applied = duty === 'lead' ? [...measures, distance] : measures
   const ids = [...new Set([...voters, ...learners])]
   const members = new Map(ids.map((id) => [id, memberOf(id, voters, latest)]))
@@ -154,7 +154,11 @@ export function examine(
   )
 }
 
-function findingOf(measure: Measure, member: Member, others: readonly Member[]): Finding | null {
+function findingOf(
+  measure: Measure,
+  member: Member,
+  others: readonly Member[],
+): NodeFinding | null {
   const value = measure.of(member)
   if (value === null) return null
   const known = others.flatMap((other) => measure.of(other) ?? []).sort((a, b) => a - b)
@@ -211,7 +215,7 @@ interface SymptomState {
   /** The number of consecutive examinations that contradict `isActive`. */
   readonly against: number
   /** The latest finding that agreed with `isActive`. It explains the symptom until the symptom is cleared. */
-  readonly finding: Finding
+  readonly finding: NodeFinding
 }
 
 /** Consecutive examinations, one a second, that set and clear a symptom. */
@@ -239,7 +243,7 @@ export class HealthRecord {
   }
 
   /** Records the findings of an examination. Call it about once a second. */
-  examined(findings: readonly Finding[], nowMs: number): void {
+  examined(findings: readonly NodeFinding[], nowMs: number): void {
     const worstLast = findings.toSorted((a, b) => a.excess - b.excess)
     const found = new Map(worstLast.map((finding) => [finding.symptom, finding]))
     for (const symptom of this.#states.keys()) {
@@ -265,7 +269,7 @@ export class HealthRecord {
   }
 }
 
-function next(state: SymptomState | undefined, finding: Finding): SymptomState {
+function next(state: SymptomState | undefined, finding: NodeFinding): SymptomState {
   const { isActive, against, finding: before } = state ?? { isActive: false, against: 0, finding }
   const contradicts = isActive ? finding.excess < clearBelow : finding.excess >= 1
   if (!contradicts) return { isActive, against: 0, finding }
@@ -276,7 +280,7 @@ function next(state: SymptomState | undefined, finding: Finding): SymptomState {
 }
 
 /** The score is 0.5 at the limit and approaches 1 above it. An active symptom never scores below 0.5. */
-function scoreOf({ excess }: Finding): number {
+function scoreOf({ excess }: NodeFinding): number {
   return Math.max(0.5, excess / (1 + excess))
 }
 

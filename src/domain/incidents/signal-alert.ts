@@ -1,4 +1,4 @@
-/** Decides whether a signal is bad and since when: for each source sample by sample, and then across all sources. */
+/** Decides whether a metric is bad and since when: for each source sample by sample, and then across all sources. */
 import { maxOf, minOf } from '../../base/lists.js'
 import {
   Detector,
@@ -9,7 +9,7 @@ import {
 } from './detection/detector.js'
 import { explain } from './detection/verdict.js'
 import type { Direction, Sample } from './statistics.js'
-import type { UnitsVerdict } from './unit-comparison.js'
+import type { ReplicasVerdict } from './unit-comparison.js'
 
 /** A sample is overdue after this many intervals, which allows for jitter. */
 const overdueIntervals = 1.5
@@ -19,7 +19,7 @@ export interface WatchedSource {
   /** True while the source delivers samples. */
   readonly isHeard: boolean
   readonly lastAt: number | null
-  readonly symptom: Symptom | null
+  readonly symptom: AlertSymptom | null
 }
 
 interface Pace {
@@ -27,7 +27,7 @@ interface Pace {
   readonly nowMs: number
 }
 
-export interface SignalAlert {
+export interface MetricAlert {
   /** The sources that show the symptom. */
   readonly sources: readonly string[]
   readonly since: number
@@ -38,10 +38,10 @@ export interface SignalAlert {
 }
 
 /**
- * Returns null if the signal is healthy, or if only one of several reporting sources shows the symptom. The state
+ * Returns null if the metric is healthy, or if only one of several reporting sources shows the symptom. The state
  * machine requires two sources across all nodes, and a detector that reports too early cannot report again at once.
  */
-export function alertOf(sources: readonly WatchedSource[]): SignalAlert | null {
+export function alertOf(sources: readonly WatchedSource[]): MetricAlert | null {
   const reporting = sources.filter(({ isHeard }) => isHeard)
   const bad = reporting.flatMap(({ id, symptom }) =>
     symptom?.alert == null ? [] : [{ id, ...symptom, why: symptom.alert }],
@@ -57,13 +57,13 @@ export function alertOf(sources: readonly WatchedSource[]): SignalAlert | null {
 }
 
 /**
- * Returns an alert if all sources of a critical signal have stopped reporting. Returns null for a signal that this node
+ * Returns an alert if all sources of a critical metric have stopped reporting. Returns null for a metric that this node
  * has never received, because the start of the silence is then unknown.
  */
 export function silenceOf(
   sources: readonly WatchedSource[],
   { intervalMs, nowMs }: Pace,
-): SignalAlert | null {
+): MetricAlert | null {
   const heardAt = sources.flatMap(({ lastAt }) => lastAt ?? [])
   if (heardAt.length === 0 || sources.some(({ isHeard }) => isHeard)) return null
   const last = maxOf(heardAt)
@@ -77,7 +77,7 @@ export function silenceOf(
 }
 
 /**
- * Returns an early symptom, which may not be an alert yet. For a critical signal an overdue sample counts too, because
+ * Returns an early symptom, which may not be an alert yet. For a critical metric an overdue sample counts too, because
  * a service that has just died reports nothing while its callers are already failing.
  */
 export function healthProblemOf(
@@ -102,15 +102,15 @@ export interface HealthProblem {
   readonly confirmed: number | null
 }
 
-export interface SignalState {
+export interface MetricState {
   readonly name: string
-  /** The service that the signal measures. Empty if it is not known. */
+  /** The service that the metric measures. Empty if it is not known. */
   readonly service: string
-  /** Null while the signal is healthy. */
+  /** Null while the metric is healthy. */
   readonly problem: HealthProblem | null
 }
 
-interface WatchedSignal {
+interface WatchedMetric {
   readonly name: string
   readonly unit: string
   readonly direction: Direction
@@ -119,7 +119,7 @@ interface WatchedSignal {
   readonly threshold?: Threshold
 }
 
-export interface Symptom {
+export interface AlertSymptom {
   /** The time of the first bad sample. */
   readonly since: number
   /** The time of the second bad sample, or null. A change that took effect later cannot be the cause. */
@@ -130,22 +130,22 @@ export interface Symptom {
 }
 
 export class SourceWatch {
-  readonly #signal: WatchedSignal
+  readonly #metric: WatchedMetric
   readonly #detector: Pick<Detector, 'next'>
-  #symptom: Symptom | null = null
+  #symptom: AlertSymptom | null = null
 
-  constructor(signal: WatchedSignal) {
-    const { threshold, direction, intervalMs } = signal
-    this.#signal = signal
+  constructor(metric: WatchedMetric) {
+    const { threshold, direction, intervalMs } = metric
+    this.#metric = metric
     this.#detector =
       threshold === undefined
         ? new Detector({ ...settingsFor(intervalMs), direction })
-        : // An alert lasts until the signal is healthy again, so no refractory period is needed.
+        : // An alert lasts until the metric is healthy again, so no refractory period is needed.
           new ThresholdDetector({ threshold, direction, refractory: 0, missingIsBad: false })
   }
 
   /** Null while the latest samples are normal. */
-  get symptom(): Symptom | null {
+  get symptom(): AlertSymptom | null {
     return this.#symptom
   }
 
@@ -163,32 +163,32 @@ export class SourceWatch {
       since: before.since,
       confirmed: before.confirmed ?? (isBad && at > before.since ? at : null),
       latest: isBad ? at : before.latest,
-      alert: before.alert ?? (verdict.alert ? explain(verdict, this.#signal.unit) : null),
+      alert: before.alert ?? (verdict.alert ? explain(verdict, this.#metric.unit) : null),
     }
   }
 }
 
-/** One source's comparison of the units with and without a change. */
+/** One source's comparison of the replicas with and without a change. */
 export interface ComparedSource {
   readonly id: string
-  readonly found: UnitsVerdict
+  readonly found: ReplicasVerdict
   /** True if it has the data for a verdict, even if that is not due yet. */
   readonly isComparing: boolean
 }
 
 /**
- * Combines the comparisons of all sources of a signal. Returns null if the units with the change are as healthy as the
- * others, or if only one of several sources with data shows a difference. Silent units count only for a critical
- * signal.
+ * Combines the comparisons of all sources of a metric. Returns null if the replicas with the change are as healthy as the
+ * others, or if only one of several sources with data shows a difference. Silent replicas count only for a critical
+ * metric.
  */
-export function unitsAlertOf(
+export function replicasAlertOf(
   sources: readonly ComparedSource[],
-  signal: { readonly unit: string; readonly critical: boolean },
+  metric: { readonly unit: string; readonly critical: boolean },
   nowMs: number,
-): SignalAlert | null {
+): MetricAlert | null {
   const able = sources.filter(({ found, isComparing }) => isComparing || found.verdict === 'silent')
   const bad = able.filter(
-    ({ found: { verdict } }) => verdict === 'worse' || (verdict === 'silent' && signal.critical),
+    ({ found: { verdict } }) => verdict === 'worse' || (verdict === 'silent' && metric.critical),
   )
   if (bad.length === 0 || bad.length < Math.min(2, able.length)) return null
   const since = minOf(bad.map(({ found }) => found.worseSince ?? nowMs))
@@ -197,11 +197,11 @@ export function unitsAlertOf(
     since,
     confirmed: since,
     latest: nowMs,
-    why: bad.map(({ id, found }) => `${id}: ${sentenceOf(found, signal.unit)}`).join('; '),
+    why: bad.map(({ id, found }) => `${id}: ${sentenceOf(found, metric.unit)}`).join('; '),
   }
 }
 
-function sentenceOf({ verdict, units, shift, usual }: UnitsVerdict, unit: string): string {
+function sentenceOf({ verdict, units, shift, usual }: ReplicasVerdict, unit: string): string {
   if (verdict === 'silent') {
     return `the replicas with the change stopped reporting, while ${units.without} others still report`
   }

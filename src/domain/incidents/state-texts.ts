@@ -62,18 +62,18 @@ export function ongoingText(ongoing: Ongoing): string {
   const { state, failing, silent, hasEnded, verdict, requestHarm } = ongoing
   const counted = (count: number, what: string): readonly string[] =>
     count === 0 ? [] : [`${count} ${what} ${count === 1 ? 'replica' : 'replicas'}`]
-  const units = [
+  const replicas = [
     ...counted(failing, 'failing'),
     ...counted(silent, 'silent'),
     ...(requestHarm === undefined ? [] : [requestHarmText(requestHarm)]),
   ].join(' and ')
   if (hasEnded === true)
-    return `was temporary and has ended${units === '' ? '' : `, but has ${units}`}`
+    return `was temporary and has ended${replicas === '' ? '' : `, but has ${replicas}`}`
   if (state === 'unblamed' && (verdict === 'forward' || verdict === 'unrelated'))
-    return `has not reached ${units} yet`
-  if (state === 'unblamed') return `has ${units}, and is still active`
+    return `has not reached ${replicas} yet`
+  if (state === 'unblamed') return `has ${replicas}, and is still active`
   if (state === 'rolled-back') {
-    return `was rolled back, but ${units === '' ? 'the service has not recovered yet' : `has ${units}`}`
+    return `was rolled back, but ${replicas === '' ? 'the service has not recovered yet' : `has ${replicas}`}`
   }
-  return `${units === '' ? '' : `has ${units}, `}was blamed, and is still active`
+  return `${replicas === '' ? '' : `has ${replicas}, `}was blamed, and is still active`
 }

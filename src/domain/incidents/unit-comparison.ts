@@ -4,7 +4,7 @@
  */
 import { evidenceMax, SequentialTest, warmUpMs } from '../rollouts/index.js'
 import { meanOf, medianOf } from './statistics.js'
-import { UsualValues, type Deviation, type Round, type Split } from './usual-values.js'
+import { UsualValues, type Deviation, type Round, type UsualSplit } from './usual-values.js'
 
 interface Pace {
   readonly intervalMs: number
@@ -12,7 +12,7 @@ interface Pace {
   readonly windowMs?: number | undefined
 }
 
-export interface UnitsVerdict {
+export interface ReplicasVerdict {
   /** `silent` means that the replicas with the change have stopped reporting while most others still report. */
   readonly verdict: 'worse' | 'silent' | 'no difference' | 'no data'
   /** The number of replicas that reported recently. */
@@ -43,7 +43,7 @@ const roundsKept = 120
 /** The shift is taken from this many samples. A test is no longer sure once all of them are usual. */
 const samplesKept = 6
 
-export class UnitComparison {
+export class ReplicaComparison {
   readonly #usual: UsualValues
   /** Samples this far apart share no request, so each is evidence of its own. */
   readonly #stepMs: number
@@ -56,26 +56,26 @@ export class UnitComparison {
   #recent: readonly Deviation[] = []
   /** Those of the recent rounds that the tests have taken. */
   #tested: readonly Deviation[] = []
-  #units: UnitsVerdict['units']
+  #replicas: ReplicasVerdict['units']
   /** The counts when a replica with the change last reported. */
-  #lastHeard: UnitsVerdict['units']
+  #lastHeard: ReplicasVerdict['units']
   /** The times of the rounds since then in which most others still reported. */
   #silent: readonly number[] = []
 
-  constructor({ intervalMs, windowMs = intervalMs, ...split }: Split & Pace) {
+  constructor({ intervalMs, windowMs = intervalMs, ...split }: UsualSplit & Pace) {
     this.#usual = new UsualValues(split)
     this.#stepMs = Math.max(stepMsMin, intervalMs, windowMs)
     this.#coldMs = warmUpMs + Math.max(0, windowMs - intervalMs)
-    this.#units = this.#usual.count(split.before.slice(-silentMin))
-    this.#lastHeard = this.#units
+    this.#replicas = this.#usual.count(split.before.slice(-silentMin))
+    this.#lastHeard = this.#replicas
   }
 
   next(round: Round): void {
-    this.#units = this.#usual.count([round])
-    if (this.#units.with > 0) {
-      this.#lastHeard = this.#units
+    this.#replicas = this.#usual.count([round])
+    if (this.#replicas.with > 0) {
+      this.#lastHeard = this.#replicas
       this.#silent = []
-    } else if (this.#lastHeard.with > 0 && 2 * this.#units.without > this.#lastHeard.without) {
+    } else if (this.#lastHeard.with > 0 && 2 * this.#replicas.without > this.#lastHeard.without) {
       this.#silent = [...this.#silent, round.at].slice(0, silentMin)
     }
     this.#dueAt ??= round.at + this.#coldMs
@@ -93,14 +93,14 @@ export class UnitComparison {
 
   /** True if there is a baseline and both groups report, also during the warm-up. */
   get isComparing(): boolean {
-    return this.#rounds > 0 && this.#units.with > 0 && this.#units.without > 0
+    return this.#rounds > 0 && this.#replicas.with > 0 && this.#replicas.without > 0
   }
 
-  get found(): UnitsVerdict {
+  get found(): ReplicasVerdict {
     const raised = this.#tested.filter((one) => this.#isRaised(one))
     const shown = raised.length > 0 ? raised : this.#tested
     const facts = {
-      units: this.#units,
+      units: this.#replicas,
       rounds: this.#rounds,
       shift: shown.length > 0 ? meanOf(shown.map(({ shift }) => shift)) : 0,
       usual: this.#usual.value,

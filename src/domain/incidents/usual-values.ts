@@ -7,10 +7,10 @@ export interface Round {
   readonly values: ReadonlyMap<string, number>
 }
 
-export interface Split {
+export interface UsualSplit {
   readonly direction: Direction
   /** Returns whether a replica has the change. Undefined means unknown, and the replica is then ignored. */
-  readonly has: (unit: string) => boolean | undefined
+  readonly has: (replica: string) => boolean | undefined
   /** The rounds from before any replica had the change. */
   readonly before: readonly Round[]
 }
@@ -35,16 +35,16 @@ export class UsualValues {
   readonly value: number
   /** Beyond these, the median of the replicas with the change and the mean of the others are unusual. */
   readonly fences: { readonly own: number; readonly others: number }
-  readonly #split: Omit<Split, 'before'>
+  readonly #split: Omit<UsualSplit, 'before'>
   readonly #byReplica: ReadonlyMap<string, number>
   readonly #isKnown: boolean
 
-  constructor({ before, ...split }: Split) {
+  constructor({ before, ...split }: UsualSplit) {
     this.#split = split
     const replicas = new Set(before.flatMap(({ values }) => [...values.keys()]))
-    const usualOf = (unit: string): number =>
-      medianOf(before.flatMap(({ values }) => values.get(unit) ?? []))
-    this.#byReplica = new Map([...replicas].map((unit) => [unit, usualOf(unit)]))
+    const usualOf = (replica: string): number =>
+      medianOf(before.flatMap(({ values }) => values.get(replica) ?? []))
+    this.#byReplica = new Map([...replicas].map((replica) => [replica, usualOf(replica)]))
     this.value = replicas.size > 0 ? medianOf([...this.#byReplica.values()]) : 0
     const past = before.flatMap((round) => this.#measure(round) ?? [])
     this.#isKnown = past.length >= roundsMin
@@ -61,8 +61,8 @@ export class UsualValues {
 
   /** Counts the replicas that have a value in one of these rounds. */
   count(rounds: readonly Round[]): { readonly with: number; readonly without: number } {
-    const has = [...new Set(rounds.flatMap(({ values }) => [...values.keys()]))].map((unit) =>
-      this.#split.has(unit),
+    const has = [...new Set(rounds.flatMap(({ values }) => [...values.keys()]))].map((replica) =>
+      this.#split.has(replica),
     )
     return {
       with: has.filter((one) => one === true).length,
@@ -72,10 +72,10 @@ export class UsualValues {
 
   #measure({ at, values }: Round): Deviation | undefined {
     const rises: Record<'own' | 'others', number[]> = { own: [], others: [] }
-    for (const [unit, value] of values) {
-      const has = this.#split.has(unit)
+    for (const [replica, value] of values) {
+      const has = this.#split.has(replica)
       if (has === undefined) continue
-      rises[has ? 'own' : 'others'].push(value - (this.#byReplica.get(unit) ?? this.value))
+      rises[has ? 'own' : 'others'].push(value - (this.#byReplica.get(replica) ?? this.value))
     }
     const { own, others } = rises
     if (own.length === 0 || others.length === 0) return undefined

@@ -1,7 +1,7 @@
 /** `helm template` prints a chart's hooks among its other objects. Their annotations say when they are meant to run. */
 import { membersOf, textOf } from '../../base/unknown-json.js'
 
-export type Occasion = 'install' | 'upgrade'
+export type HookOccasion = 'install' | 'upgrade'
 
 /** Returns the events in lower case, such as `pre-delete` or Argo CD's `postdelete`. Other objects have none. */
 export function hookEventsOf(object: unknown): readonly string[] {
@@ -16,7 +16,7 @@ export function isHook(object: unknown): boolean {
   return hookEventsOf(object).length > 0
 }
 
-export function isDueAt(occasion: Occasion, object: unknown): boolean {
+export function isDueAt(occasion: HookOccasion, object: unknown): boolean {
   const due = [`pre-${occasion}`, `post-${occasion}`, 'presync', 'sync', 'postsync']
   return !isHook(object) || hookEventsOf(object).some((event) => due.includes(event))
 }

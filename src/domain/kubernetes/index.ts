@@ -2,7 +2,7 @@
  * What Kubernetes objects mean: their names, images, quantities and hooks, and the release that holds them. Code that
  * needs a higher layer is in a folder named kubernetes there (docs/architecture.md#kubernetes).
  */
-export { hookEventsOf, isDeployed, isDueAt, isHook, type Occasion } from './chart-hooks.js'
+export { hookEventsOf, isDeployed, isDueAt, isHook, type HookOccasion } from './chart-hooks.js'
 export { withoutOverridden } from './env-variables.js'
 export { compareFields, type FieldDifference } from './field-differences.js'
 export { fullImage, fullPattern, isImagePattern, matchesImage } from './image-patterns.js'

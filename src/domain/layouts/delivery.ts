@@ -15,7 +15,7 @@ import { extended } from '../../base/extended.js'
 import type { Json } from '../../core/signing/index.js'
 import type { DocumentEdit } from '../governance/index.js'
 
-export type Values = ReadonlyMap<string, Json>
+export type LayoutValues = ReadonlyMap<string, Json>
 export type MarkField = Exclude<keyof Layout, 'order'>
 
 interface Spot {
@@ -51,7 +51,7 @@ const keyedNameLengthMax = 32
 
 const top = new LayoutPlace()
 
-export class Delivery {
+export class LayoutDelivery {
   /** The names that lead from the folder to each path. */
   readonly names = new Map<string, readonly string[]>()
   readonly mappings = new Map<string, Mapping>()
@@ -62,9 +62,9 @@ export class Delivery {
   constructor(
     folder: string,
     paths: readonly string[],
-    values: Values,
+    values: LayoutValues,
     layouts: Layouts,
-    other?: Delivery,
+    other?: LayoutDelivery,
   ) {
     this.#longNames = other === undefined ? new Map<string, number>() : other.#longNames
     const start = placeOf(folder, layouts)
@@ -156,7 +156,7 @@ export const hasJoinedNames = (layouts: Layouts): boolean =>
   )
 
 /** Readers ignore a malformed layout. */
-export function layoutsIn(values: Values): Layouts {
+export function layoutsIn(values: LayoutValues): Layouts {
   const layouts = new Map<string, Layout>()
   for (const [path, value] of values) {
     const layout = isLayoutPath(path) ? parseLayout(value) : undefined
@@ -167,10 +167,10 @@ export function layoutsIn(values: Values): Layouts {
 
 /** Returns the values with one side of these edits. */
 export function withSide(
-  values: Values,
+  values: LayoutValues,
   edits: readonly DocumentEdit[],
   side: 'before' | 'after',
-): Values {
+): LayoutValues {
   const result = new Map(values)
   for (const { path, [side]: value } of edits) {
     if (value === undefined) result.delete(path)

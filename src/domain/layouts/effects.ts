@@ -28,14 +28,14 @@ import { byFolders, foldersOver } from '../../base/folders-over.js'
 import { isSame } from '../wording/index.js'
 import type { DocumentEdit } from '../governance/index.js'
 import {
-  Delivery,
+  LayoutDelivery,
   hasJoinedNames,
   layoutsIn,
   withSide,
   type Mapping,
   type Markable,
   type MarkField,
-  type Values,
+  type LayoutValues,
 } from './delivery.js'
 import { IdleEntries, type IdleEffect } from './idle-entries.js'
 
@@ -79,7 +79,7 @@ export type LayoutEffect = (SettingEffect | IdleEffect) & { readonly cause: stri
 /** `values` are the other values and layouts: all, or those of `readAround`. A sealed value counts as an empty string. */
 export function layoutEffects(
   edits: readonly DocumentEdit[],
-  values: Values,
+  values: LayoutValues,
 ): readonly LayoutEffect[] {
   const [before, after] = [withSide(values, edits, 'before'), withSide(values, edits, 'after')]
   const [was, is] = [layoutsIn(before), layoutsIn(after)]
@@ -91,8 +91,8 @@ export function layoutEffects(
   const idle = new IdleEntries()
   const found = new Map<string, SettingEffect>()
   for (const { folder, below, visible } of readersOf(paths, written, [was, is])) {
-    const old = new Delivery(folder, below, before, visible(was))
-    const now = new Delivery(folder, below, after, visible(is), old)
+    const old = new LayoutDelivery(folder, below, before, visible(was))
+    const now = new LayoutDelivery(folder, below, after, visible(is), old)
     const effects = [
       ...nameEffects(folder, old, now, written),
       ...typeEffects(old, now, written, idle),
@@ -161,8 +161,8 @@ const namesOfPath = (path: string): readonly string[] => path.split('/').slice(1
 
 function* nameEffects(
   folder: string,
-  old: Delivery,
-  now: Delivery,
+  old: LayoutDelivery,
+  now: LayoutDelivery,
   written: ReadonlySet<string>,
 ): Iterable<NameEffect> {
   const start = namesOfPath(folder)
@@ -177,8 +177,8 @@ function* nameEffects(
 }
 
 function* typeEffects(
-  old: Delivery,
-  now: Delivery,
+  old: LayoutDelivery,
+  now: LayoutDelivery,
   written: ReadonlySet<string>,
   idle: IdleEntries,
 ): Iterable<TypeEffect> {

@@ -7,7 +7,7 @@ import {
   stepsTo,
 } from '../../core/approval/layouts/place.js'
 import type { DocumentEdit } from '../governance/index.js'
-import { layoutsIn, withSide, type Values } from './delivery.js'
+import { layoutsIn, withSide, type LayoutValues } from './delivery.js'
 import { isPartOfFile } from './syntax.js'
 
 /** A sorted file has no layout. Fewer settings than this are as easy to read one by one. */
@@ -16,12 +16,12 @@ const settingsWithoutLayoutMin = 5
 const prefixOf = (path: string): string => `${folderOfPath(path)}/`
 
 export class FileBounds {
-  readonly #sides: Readonly<Record<'before' | 'after', Values>>
+  readonly #sides: Readonly<Record<'before' | 'after', LayoutValues>>
   readonly #layouts: ReadonlySet<string>
   readonly #withoutLayout: ReadonlySet<string>
   readonly #commonPrefix: string | undefined
 
-  constructor(edits: readonly DocumentEdit[], others: Values) {
+  constructor(edits: readonly DocumentEdit[], others: LayoutValues) {
     const [before, after] = [withSide(others, edits, 'before'), withSide(others, edits, 'after')]
     this.#sides = { before, after }
     const all = [...layoutsIn(before), ...layoutsIn(after)].map(([path, layout]) => ({

@@ -7,8 +7,8 @@ export {
   isSettingPath,
   knownValueOf,
   readAround,
-  type Around,
-  type Question,
+  type LayoutSurroundings,
+  type LayoutQuestion,
 } from './read-around.js'
 export { describeEffects } from './sentences.js'
 export {
@@ -17,5 +17,5 @@ export {
   isReviewMark,
   syntaxOf,
   withSyntax,
-  type Syntax,
+  type FileSyntax,
 } from './syntax.js'

@@ -23,7 +23,7 @@ import { commonStart } from '../../base/common-start.js'
 import type { Json } from '../../core/signing/index.js'
 import type { EntryContent } from '../../core/state-machine/index.js'
 import type { DocumentEdit } from '../governance/index.js'
-import { layoutsIn, withSide, type Values } from './delivery.js'
+import { layoutsIn, withSide, type LayoutValues } from './delivery.js'
 import { changedPlaces, layoutFields } from './idle-entries.js'
 import { layoutPathOf } from '../../core/approval/index.js'
 
@@ -31,13 +31,13 @@ import { layoutPathOf } from '../../core/approval/index.js'
 export const comparedValuesMax = 2000
 
 /** Asks for the values at these paths, or for the first ones under a prefix. */
-export type Question =
+export type LayoutQuestion =
   { readonly paths: readonly string[] } | { readonly prefix: string; readonly limit: number }
 
-type Asking<Result> = Generator<Question, Result, Values>
+type Asking<Result> = Generator<LayoutQuestion, Result, LayoutValues>
 
-export interface Around {
-  readonly values: Values
+export interface LayoutSurroundings {
+  readonly values: LayoutValues
   /** True if there are values that matter and were not read. */
   readonly isPartial: boolean
 }
@@ -54,7 +54,7 @@ export const knownValueOf = (content: EntryContent): Json =>
 export function* readAround(
   edits: readonly DocumentEdit[],
   earlier: readonly DocumentEdit[] = [],
-): Asking<Around> {
+): Asking<LayoutSurroundings> {
   const settings = edits.filter(({ path }) => isSettingPath(path))
   const changed = settings.filter(({ path }) => isLayoutPath(path))
   const tops = changed.flatMap(partsChangedBy).filter((top) => top === '' || isPath(top))
@@ -94,10 +94,10 @@ class Reading {
   readonly values: Map<string, Json>
   isPartial = false
   readonly #listed = new Set<string>()
-  readonly #samples = new Map<string, Values>()
+  readonly #samples = new Map<string, LayoutValues>()
   #left = comparedValuesMax
 
-  constructor(values: Values) {
+  constructor(values: LayoutValues) {
     this.values = new Map(values)
   }
 
@@ -148,8 +148,8 @@ class Reading {
     return layoutPathsOver(folder).some((each) => this.#listed.has(folderOfPath(each)))
   }
 
-  *#first(limit: number, folder: string): Asking<Values> {
-    const found: Values = this.isPartial ? new Map() : yield { prefix: `${folder}/`, limit }
+  *#first(limit: number, folder: string): Asking<LayoutValues> {
+    const found: LayoutValues = this.isPartial ? new Map() : yield { prefix: `${folder}/`, limit }
     for (const [path, value] of found) this.values.set(path, value)
     this.#samples.set(folder, found)
     this.#left -= found.size

@@ -7,7 +7,7 @@ import type { Layout } from '../../core/approval/layouts/layout.js'
 
 const syntaxes = ['yaml', 'json', 'toml', 'env', 'properties', 'ini'] as const
 
-export type Syntax = (typeof syntaxes)[number]
+export type FileSyntax = (typeof syntaxes)[number]
 
 const markFor = (format: string): string => `/=${format}`
 
@@ -26,7 +26,7 @@ export const asPartOfFile = (layout: Layout): Layout => ({
   bareNames: new Set([...layout.bareNames, partMark]),
 })
 
-export const syntaxOf = (layout: Layout | undefined): Syntax | undefined =>
+export const syntaxOf = (layout: Layout | undefined): FileSyntax | undefined =>
   syntaxes.find((one) => layout?.bareNames.has(markFor(one)))
 
 export function withSyntax(layout: Layout, format: string): Layout {

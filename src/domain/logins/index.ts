@@ -10,7 +10,7 @@ export {
   ownersOfEmail,
   ownersOfLogin,
   unconfirmedVerdict,
-  type Confirmed,
+  type ConfirmedLogin,
   type LoginHolder,
   type LoginKey,
   type LoginVerdict,

@@ -28,7 +28,7 @@ export interface LoginHolder {
 }
 
 /** What a verified ID token says. */
-export interface Confirmed extends LoginHolder {
+export interface ConfirmedLogin extends LoginHolder {
   readonly issuer: string
   /** The people who have this address or account already. */
   readonly owners: readonly Id[]
@@ -74,7 +74,7 @@ export function confirmedBy(
   issuer: string,
   { email, isVerified, account, issuedAtMs }: LoginHolder & { readonly issuedAtMs: number },
   people: readonly Person[],
-): Confirmed {
+): ConfirmedLogin {
   const humans = people.filter(({ kind, status }) => kind === 'human' && status !== 'removed')
   return {
     issuer,
@@ -107,7 +107,7 @@ const compareText = "Approve only after you have compared the key's fingerprint 
 export function confirmedVerdict(
   { ops }: ProposeBody,
   { person, keyId }: LoginKey,
-  { issuer, email, isVerified, account, owners, unlinked, day }: Confirmed,
+  { issuer, email, isVerified, account, owners, unlinked, day }: ConfirmedLogin,
 ): LoginVerdict {
   if (owners.some((id) => id !== person)) {
     return unconfirmedVerdict(`${email} belongs to ${owners.join(' and ')}, who would count twice`)

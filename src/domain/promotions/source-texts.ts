@@ -50,7 +50,7 @@ interface Promoted {
   readonly sourceUnits?: readonly Adoption[]
 }
 
-/** Finds units that fail with the values that a change promotes. The text is safe to print, and has no full stop. */
+/** Finds replicas that fail with the values that a change promotes. The text is safe to print, and has no full stop. */
 export function findSourceFailure({
   change: { sources = [] },
   sourceUnits = [],

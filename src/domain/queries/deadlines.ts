@@ -25,7 +25,7 @@ import { promotedAt } from '../../core/state-machine/promotion/obstacle.js'
 import { nextStageAt } from '../../core/state-machine/stages/next-stage.js'
 import { exemptUntil } from '../../core/state-machine/stages/required.js'
 import { stageBakeMs } from '../../core/state-machine/stages/rollout.js'
-import { selectsBarredUntil, selectsUnits } from '../../core/state-machine/stages/tallies.js'
+import { selectsBarredUntil, selectsReplicas } from '../../core/state-machine/stages/tallies.js'
 import { isRollingOut } from '../../core/state-machine/state/change-index.js'
 import {
   type ChangeRow,
@@ -162,10 +162,10 @@ function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms 
 
 /**
  * Returns the coming times at which a `select` begins or ceases to be refused. Without a Tick there, a node that is at
- * its limit would wait for ever, and a dishonest leader could select units in a freeze or a closed window.
+ * its limit would wait for ever, and a dishonest leader could select replicas in a freeze or a closed window.
  */
 function turningPointsOfSelects(context: ReadContext, change: Staged): readonly Ms[] {
-  if (change.rollout.paused !== undefined || !selectsUnits(context, change)) return []
+  if (change.rollout.paused !== undefined || !selectsReplicas(context, change)) return []
   const { governance, logTime } = context.state
   return [
     windowEnd(context.reader.binding(change).rules, logTime),

@@ -4,7 +4,7 @@ export type * from './incidents/incident-view.js'
 export { filterOf, namesLogin, ReadFilter, restrictedText } from './access/read-filter.js'
 export type { Shown } from './access/read-filter.js'
 export { lastChangeIn, shownByReceipt } from './access/shown-by-receipt.js'
-export { envelopeInLeaf, type Difference } from './audit/entry-replay.js'
+export { envelopeInLeaf, type ReplayDifference } from './audit/entry-replay.js'
 export type {
   ActivationEvidence,
   ReceiptEvidence,
@@ -40,7 +40,7 @@ export type {
 export type { RelatedChange, RelatedTo, Relation } from './related/related-change.js'
 export type { MachineReads } from './reads.js'
 export { Touches } from './values/touches.js'
-export { batchesOf, isFor, type Audience, type WrittenBatch } from './values/watch.js'
+export { batchesOf, isFor, type WatchAudience, type WrittenBatch } from './values/watch.js'
 export type { Membership } from './membership.js'
 export { channelsOf, pathsShownMax, type ChangeOutline } from './changes/change-view.js'
 export { progressOf } from './changes/rollout-view.js'

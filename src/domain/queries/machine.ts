@@ -7,7 +7,7 @@ import type {
   Path,
   Revision,
 } from '../../core/approval/index.js'
-import type { Reads } from '../../base/prefixes.js'
+import type { ReadPrefixes } from '../../base/prefixes.js'
 import type { MapProof } from '../../core/audit/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { auditFacts } from './audit/audit-facts.js'
@@ -38,7 +38,7 @@ import { stateFrom, openStoredState } from '../../core/state-machine/state/resto
 import type { MachineStatus } from './views.js'
 import { catchUp, type CatchUpStep } from './values/catch-up.js'
 import type { EntryRow } from '../../core/state-machine/state/records.js'
-import type { Audience, WrittenBatch } from './values/watch.js'
+import type { WatchAudience, WrittenBatch } from './values/watch.js'
 
 /** The public members of the class, so that a wrapper can stand in for it. */
 export type Machine = Pick<QueriedMachine, keyof QueriedMachine>
@@ -95,12 +95,20 @@ class QueriedMachine extends StateMachine {
    * Returns the writes under `prefix` after `revision`, in log order: the same batches that a live watch got from the
    * events. Without `viewer`, the reader is anonymous.
    */
-  *writtenSince(revision: Revision, reads: Reads, viewer?: Audience): Iterable<WrittenBatch> {
+  *writtenSince(
+    revision: Revision,
+    reads: ReadPrefixes,
+    viewer?: WatchAudience,
+  ): Iterable<WrittenBatch> {
     for (const step of this.catchUp(revision, reads, viewer)) yield* step
   }
 
   /** Like {@link writtenSince}, in small steps between which entries may be applied. */
-  catchUp(revision: Revision, reads: Reads, viewer?: Audience): IterableIterator<CatchUpStep> {
+  catchUp(
+    revision: Revision,
+    reads: ReadPrefixes,
+    viewer?: WatchAudience,
+  ): IterableIterator<CatchUpStep> {
     return catchUp({ current: () => this.state, reads, viewer }, revision)
   }
 

@@ -59,7 +59,7 @@ import { blameRecord, liveChanges, settledServices, type LiveChange } from './in
 import type { IncidentSummary, IncidentView } from './incidents/incident-view.js'
 import { incidentOf, listIncidents } from './incidents/incident.js'
 import { withTiming } from './timing/timing-view.js'
-import { previewOf, proposalIn, type Attempt } from './changes/preview.js'
+import { previewOf, proposalIn, type PreviewAttempt } from './changes/preview.js'
 import { latestRollbacks, type RollbackQuery, type RolledBack } from './incidents/rollbacks.js'
 import { relatedChanges } from './related/related.js'
 import type { RelatedChange, RelatedTo } from './related/related-change.js'
@@ -261,7 +261,7 @@ export interface MachineReads {
 }
 
 /** `current` is called at each read, because a snapshot may have replaced the whole state. */
-export function createReads(current: () => ReadContext, attempt: Attempt): MachineReads {
+export function createReads(current: () => ReadContext, attempt: PreviewAttempt): MachineReads {
   return {
     get: (path, viewer) => entryView(current(), path, viewer),
     list: (prefix, page, viewer) => listEntries(current(), prefix, page, viewer),

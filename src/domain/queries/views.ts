@@ -20,8 +20,8 @@ import type {
   Stage,
   TallyBody,
   Tier,
-  UnitCounts,
-  UnitRecord,
+  ReplicaCounts,
+  HealthRecord,
   StandingApproval,
 } from '../../core/approval/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
@@ -32,7 +32,7 @@ import type { CheckSummary, CheckView } from '../../core/state-machine/checks/st
 import type { ReadFilter } from './access/read-filter.js'
 import type { TrialSummary, TrialView } from './changes/trials-view.js'
 import type { Simulation } from '../flags/index.js'
-import type { Forecast } from '../rollouts/index.js'
+import type { WatchForecast } from '../rollouts/index.js'
 
 export interface EntryView {
   readonly path: Path
@@ -100,7 +100,7 @@ export interface RolloutView extends RolloutSummary {
   }
   /** The people who have requested a pause (while paused, a resume), and are not enough yet. */
   readonly asked: readonly Id[]
-  /** The units that the nodes have selected, if the stages wait for reports. Absent before the first selection. */
+  /** The replicas that the nodes have selected, if the stages wait for reports. Absent before the first selection. */
   readonly selections?: readonly SelectionView[]
   /** The nodes' tallies about the current stage that count now. Absent if there are none. */
   readonly tallies?: readonly TallyView[]
@@ -118,12 +118,12 @@ export interface RunningRollout extends RolloutSummary {
   readonly until?: Ms
 }
 
-/** A node's summary of the units' reports about a change. */
+/** A node's summary of the replicas' reports about a change. */
 export interface TallyView extends Pick<
   TallyBody,
   'person' | 'stage' | 'verdict' | 'selection' | 'counts' | 'since'
 > {
-  /** Set on a pass which says that the stage has cured failing units. */
+  /** Set on a pass which says that the stage has cured failing replicas. */
   readonly cured?: boolean
   readonly node: Id
   readonly index: Revision
@@ -132,7 +132,7 @@ export interface TallyView extends Pick<
 
 export interface StageMove {
   readonly stage: number
-  /** Set if this stage ended before its time, because it cured failing units. */
+  /** Set if this stage ended before its time, because it cured failing replicas. */
   readonly cured?: boolean
   readonly index: Revision
   readonly at: Ms
@@ -507,7 +507,10 @@ export interface SourceView {
   /** False if time alone counts. */
   readonly needsRecord: boolean
   /** What a majority of the voters has signed since the proposal, as of `at`. */
-  readonly record?: Omit<UnitRecord, 'revision'> & { readonly counts: UnitCounts; readonly at: Ms }
+  readonly record?: Omit<HealthRecord, 'revision'> & {
+    readonly counts: ReplicaCounts
+    readonly at: Ms
+  }
 }
 
 /** When a change can become active and when it expires, in sentences (docs/guides/changes.md#choose-when-it-takes-effect). */
@@ -551,14 +554,14 @@ export interface ChangeView extends ChangeSummary, TemporaryFacts {
   readonly sources?: readonly SourceView[]
   /** The people whose key signed one of `revisions` and is now revoked. Only for a change that is open or under review. */
   readonly revokedSigners?: readonly Id[]
-  /** Set while people can let the current stage pass without reports of units. */
+  /** Set while people can let the current stage pass without reports of replicas. */
   readonly waiver?: Pick<ReviewView, 'seats' | 'floor'> & { readonly candidates: readonly Id[] }
   /** By what the answering node has heard: why its stages protect less than they seem to. */
   readonly warnings?: readonly string[]
-  /** For a standing approval: sentences on how long a choice without stages takes to reach all units. */
+  /** For a standing approval: sentences on how long a choice without stages takes to reach all replicas. */
   readonly arrival?: readonly string[]
   /** Set for an open change that running replicas read. Its figures move with their traffic. */
-  readonly forecast?: Forecast
+  readonly forecast?: WatchForecast
   /** For an open change: what its flags do to the recent users of each program that has said so. */
   readonly simulations?: readonly Simulation[]
   /** Set for an open change whose times need a word. */

@@ -27,7 +27,7 @@ export {
   movedSince,
   questionOf,
   questions,
-  type Move,
+  type ReviewMove,
   type ShownChange,
 } from './moved-since.js'
 export { compareWithCurrent, openChange, type RequestedChange } from './open-change.js'
@@ -58,6 +58,6 @@ export {
   conditionTerms,
   fieldTerms,
   originTerms,
-  type Term,
+  type SignedTerm,
   type TermContext,
 } from './signed-terms.js'

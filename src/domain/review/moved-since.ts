@@ -14,7 +14,7 @@ export interface ShownChange {
   readonly opened: SignedRevision & { readonly contentDigest: Hex32 }
 }
 
-export interface Move {
+export interface ReviewMove {
   readonly what: 'content' | 'state' | 'policies' | 'risk' | 'trial' | 'key' | 'rollback'
   /** A sentence, safe to print: `alice changed this while you were reading: 60 -> 525600`. */
   readonly text: string
@@ -26,7 +26,7 @@ export function movedSince(
   now: ShownChange,
   action: ChangeAction,
   timeText: TimeText,
-): readonly Move[] {
+): readonly ReviewMove[] {
   const content = contentMove(shown, now, timeText)
   const isSameAct = meaningOf(action, shown.change) === meaningOf(action, now.change)
   const state =
@@ -49,7 +49,11 @@ export function movedSince(
 }
 
 /** Describes how the latest revision differs from the one that was shown. Returns null if it is the same. */
-export function contentMove(shown: ShownChange, now: ShownChange, timeText: TimeText): Move | null {
+export function contentMove(
+  shown: ShownChange,
+  now: ShownChange,
+  timeText: TimeText,
+): ReviewMove | null {
   if (now.opened.contentDigest === shown.opened.contentDigest) return null
   const difference = compareRevisions(shown.opened, now.opened, timeText)
   const who = escapeLine(now.opened.body.person)
@@ -61,12 +65,12 @@ export function contentMove(shown: ShownChange, now: ShownChange, timeText: Time
   )
 }
 
-function policiesMove(shown: ChangeView, now: ChangeView): Move | null {
+function policiesMove(shown: ChangeView, now: ChangeView): ReviewMove | null {
   if (now.rulesDigest === shown.rulesDigest) return null
   return move('policies', 'The policies for this change were updated while you were reading.')
 }
 
-function riskMove(shown: ChangeView, now: ChangeView): Move | null {
+function riskMove(shown: ChangeView, now: ChangeView): ReviewMove | null {
   if (now.riskDigest === shown.riskDigest) return null
   const report = now.reports.find(({ counts }) => counts)
   const label = report === undefined ? '' : ` Risk: ${signedLabel(report)}.`
@@ -74,7 +78,7 @@ function riskMove(shown: ChangeView, now: ChangeView): Move | null {
 }
 
 /** Good news is no reason to ask again. */
-function trialMove(shown: ChangeView, now: ChangeView): Move | null {
+function trialMove(shown: ChangeView, now: ChangeView): ReviewMove | null {
   const known = new Map(shownTrials(shown).map(({ service, state }) => [service, state]))
   const warning = trialWarning(
     shownTrials(now).filter(({ service, state }) => known.get(service) !== state),
@@ -82,19 +86,22 @@ function trialMove(shown: ChangeView, now: ChangeView): Move | null {
   return warning === undefined ? null : move('trial', `${warning} while you were reading.`)
 }
 
-function keyMove(shown: ChangeView, now: ChangeView): Move | null {
+function keyMove(shown: ChangeView, now: ChangeView): ReviewMove | null {
   if ((now.revokedSigners ?? []).length <= (shown.revokedSigners ?? []).length) return null
   return move('key', 'A key that signed this change was revoked while you were reading.')
 }
 
 /** A rollback skips paths that were written later, so its effect can change. */
-function rollbackMove({ wayBack: shown }: ChangeView, { wayBack: now }: ChangeView): Move | null {
+function rollbackMove(
+  { wayBack: shown }: ChangeView,
+  { wayBack: now }: ChangeView,
+): ReviewMove | null {
   const does = (way: ChangeView['wayBack']): string => JSON.stringify([way?.steps, way?.stays])
   if (does(shown) === does(now)) return null
   return move('rollback', 'What the rollback would do has changed while you were reading.')
 }
 
-function stageMove(shown: ChangeView, now: ChangeView): Move | null {
+function stageMove(shown: ChangeView, now: ChangeView): ReviewMove | null {
   if (now.rollout?.stage === shown.rollout?.stage) return null
   return move('state', 'The next stage began while you were reading.')
 }
@@ -157,7 +164,7 @@ function stateText(change: ChangeView, timeText: TimeText): string {
   }
 }
 
-function move(what: Move['what'], text: string): Move {
+function move(what: ReviewMove['what'], text: string): ReviewMove {
   return { what, text }
 }
 

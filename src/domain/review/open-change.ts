@@ -54,7 +54,7 @@ function lateReport(change: ChangeView): OpenedRisk | null {
   return view === undefined ? null : openReport(view)
 }
 
-export interface Comparison {
+export interface CurrentComparison {
   /** Its old values are only the node's claim. Pass it to `verifyOldValues` or `withoutProof` before showing them. */
   readonly claimed: ClaimedDiff & { readonly writers: ReadonlyMap<Path, string> }
   /** Paths that other changes have written since this revision. Empty for a change that is not open. */
@@ -64,7 +64,7 @@ export interface Comparison {
 export function compareWithCurrent(
   { change, opened: { body, values } }: CheckedChange,
   entries: ReadonlyMap<Path, EntryView>,
-): Comparison {
+): CurrentComparison {
   const { ops, base } = body
   const writers = new Map([...entries].map(([path, { changeId }]) => [path, changeId]))
   const moved = base.filter(

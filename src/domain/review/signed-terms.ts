@@ -30,7 +30,7 @@ import {
 } from '../wording/index.js'
 import { stageText } from '../rollouts/words/index.js'
 
-export interface Term {
+export interface SignedTerm {
   /** Set for the terms that a short review joins or leaves out. */
   readonly kind?: 'first-stage' | 'later-stage' | 'sealed-text' | 'sealed-json'
   readonly name: string
@@ -45,7 +45,7 @@ export interface TermContext {
   /** The title of the change that a rollback undoes. */
   readonly targetTitle?: string | undefined
   /** What the reader's own clone says about the commits that the change deploys. */
-  readonly deploymentNotes?: readonly Term[]
+  readonly deploymentNotes?: readonly SignedTerm[]
 }
 
 /** These two also cover the members of a union, such as the kinds of a stage. */
@@ -56,7 +56,7 @@ type Value<T, F> = T extends unknown ? (F extends keyof T ? NonNullable<T[F]> : 
 type Exemption = string
 
 interface Row<V> {
-  readonly shown: ((value: V, context: TermContext) => readonly Term[]) | Exemption
+  readonly shown: ((value: V, context: TermContext) => readonly SignedTerm[]) | Exemption
   /** The field's name in the difference between two revisions, and the text that is compared. The caller escapes it. */
   readonly compared: readonly [name: string, text: ComparedText<V>] | Exemption
 }
@@ -156,7 +156,7 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
             labels: () => stageText(stage),
             bake: (bake) => ` for ${bake}`,
           }),
-        ).map((one): Term => ({ ...one, kind: at === 0 ? 'first-stage' : 'later-stage' })),
+        ).map((one): SignedTerm => ({ ...one, kind: at === 0 ? 'first-stage' : 'later-stage' })),
       ),
     compared: ['stages', json],
   },
@@ -176,7 +176,7 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
           isAbortOnly(body)
             ? ', only until the last stage begins; after that, none'
             : `, for ${until} at most`,
-        triggers: (signals) => `, also by the metrics ${signals.map(escapeLine).join(', ')}`,
+        triggers: (metrics) => `, also by the metrics ${metrics.map(escapeLine).join(', ')}`,
         ops: 'They are shown and compared like those of the change.',
       })
       const keepsSecret =
@@ -259,17 +259,17 @@ const fields = Object.keys(rows) as readonly (keyof ProposeBody)[]
 const originFields: typeof fields = ['person', 'requestedBy', 'ticket', 'target', 'origin']
 
 /** Says who proposed the change, and what it goes back to. */
-export function originTerms(context: TermContext): readonly Term[] {
+export function originTerms(context: TermContext): readonly SignedTerm[] {
   return fieldTerms(originFields, context)
 }
 
 /** Words every other field that is not in the heading or the diff. */
-export function conditionTerms(context: TermContext): readonly Term[] {
+export function conditionTerms(context: TermContext): readonly SignedTerm[] {
   const others = fields.filter((field) => !originFields.includes(field))
   return [...fieldTerms(others, context), ...sealedTerms(context)]
 }
 
-export function fieldTerms(chosen: typeof fields, context: TermContext): readonly Term[] {
+export function fieldTerms(chosen: typeof fields, context: TermContext): readonly SignedTerm[] {
   return chosen.flatMap((field) => {
     const [{ shown }, value] = [rows[field] as Row<unknown>, context.body[field]]
     return value === undefined || typeof shown === 'string' ? [] : shown(value, context)
@@ -303,7 +303,7 @@ function wordFields<T extends object>(
   })
 }
 
-function originReportTerms(report: OriginReport | undefined): readonly Term[] {
+function originReportTerms(report: OriginReport | undefined): readonly SignedTerm[] {
   if (report === undefined) return []
   const lines = wordFields(report, {
     replicas: (counts) =>
@@ -328,7 +328,7 @@ function originReportTerms(report: OriginReport | undefined): readonly Term[] {
   return [{ name: 'there', lines: all }]
 }
 
-function originSecretTerms(body: ProposeBody): readonly Term[] {
+function originSecretTerms(body: ProposeBody): readonly SignedTerm[] {
   const lacked = new Set(findLackedSecrets(body))
   return (body.origin?.secrets ?? []).flatMap((path) =>
     term(
@@ -362,7 +362,7 @@ function claimOf(person: string): string {
   return `(as ${escapeLine(person)} claims)`
 }
 
-function freezeTerms({ body: { ops, rollback }, momentText }: TermContext): readonly Term[] {
+function freezeTerms({ body: { ops, rollback }, momentText }: TermContext): readonly SignedTerm[] {
   return [...ops, ...(rollback?.ops ?? [])].flatMap((op, at) => {
     const isFreeze = kindOfPath(op.path) === 'freeze' && 'value' in op
     const { from, until } = membersOf(isFreeze ? op.value : null)
@@ -372,7 +372,7 @@ function freezeTerms({ body: { ops, rollback }, momentText }: TermContext): read
   })
 }
 
-export function clockTerms({ body, momentText }: TermContext): readonly Term[] {
+export function clockTerms({ body, momentText }: TermContext): readonly SignedTerm[] {
   return body.ops.flatMap((op) => {
     if (op.path !== clockPath || !('value' in op) || typeof op.value !== 'number') return []
     return term(
@@ -384,8 +384,8 @@ export function clockTerms({ body, momentText }: TermContext): readonly Term[] {
 }
 
 /** Reviewers cannot read sealed values, but can compare their fingerprints with the author. */
-function sealedTerms({ body: { ops, rollback } }: TermContext): readonly Term[] {
-  const listSealed = (list: readonly Op[], where: string): Term[] =>
+function sealedTerms({ body: { ops, rollback } }: TermContext): readonly SignedTerm[] {
+  const listSealed = (list: readonly Op[], where: string): SignedTerm[] =>
     list.flatMap((op) => {
       if (!('sealed' in op)) return []
       const isJson = isSealedJson(op.sealed.ciphertext)
@@ -396,12 +396,12 @@ function sealedTerms({ body: { ops, rollback } }: TermContext): readonly Term[] 
           keyReference: (key) => `, key ${escapeLine(key)}`,
         }),
         isJson ? '. It is JSON, so it can hide further settings' : '',
-      ]).map((one): Term => ({ ...one, kind: isJson ? 'sealed-json' : 'sealed-text' }))
+      ]).map((one): SignedTerm => ({ ...one, kind: isJson ? 'sealed-json' : 'sealed-text' }))
     })
   return [...listSealed(ops, ''), ...listSealed(rollback?.ops ?? [], ' in the rollback plan')]
 }
 
-function term(label: string, ...lines: readonly Phrase[]): readonly Term[] {
+function term(label: string, ...lines: readonly Phrase[]): readonly SignedTerm[] {
   return [{ name: label, lines }]
 }
 

@@ -2,7 +2,7 @@ import { isSystemPath } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { harmText } from '../wording/index.js'
 import { lookBack } from './look-back.js'
-import { isSame, type Edit, type Finding, type PastChange, type Subject } from './subject.js'
+import { isSame, type RiskEdit, type Finding, type PastChange, type Subject } from './subject.js'
 import { utcText } from './utc-text.js'
 
 /** More paths than an approver will compare one by one. */
@@ -80,7 +80,7 @@ export function recallEarlierChanges({
   edits,
   history,
 }: Pick<Subject, 'edits' | 'history'>): readonly Finding[] {
-  const latest = new Map<string, readonly [PastChange, Edit]>()
+  const latest = new Map<string, readonly [PastChange, RiskEdit]>()
   for (const past of history) {
     if (past.outcome !== 'rolled-back' && past.outcome !== 'blamed') continue
     for (const edit of past.edits) latest.set(edit.path, [past, edit])

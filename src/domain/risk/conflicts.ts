@@ -4,7 +4,7 @@ import {
   isSame,
   type BakingChange,
   type Finding,
-  type OpenChange,
+  type OpenRiskChange,
   type Subject,
 } from './subject.js'
 import { utcText } from './utc-text.js'
@@ -42,11 +42,11 @@ function staleEdits({
 
 /** Returns the first cycle that the change depends on, in dependency order. */
 function cycleFrom(
-  change: OpenChange,
-  others: readonly OpenChange[],
-): readonly OpenChange[] | null {
+  change: OpenRiskChange,
+  others: readonly OpenRiskChange[],
+): readonly OpenRiskChange[] | null {
   const unvisited = new Map(others.map((other) => [other.changeId, other]))
-  const follow = (way: readonly OpenChange[]): readonly OpenChange[] | null => {
+  const follow = (way: readonly OpenRiskChange[]): readonly OpenRiskChange[] | null => {
     for (const id of way.at(-1)?.dependsOn ?? []) {
       const at = way.findIndex(({ changeId }) => changeId === id)
       if (at >= 0) return way.slice(at)
@@ -60,7 +60,10 @@ function cycleFrom(
   return follow([change])
 }
 
-function waitsForItself(change: OpenChange, others: readonly OpenChange[]): readonly Finding[] {
+function waitsForItself(
+  change: OpenRiskChange,
+  others: readonly OpenRiskChange[],
+): readonly Finding[] {
   const cycle = cycleFrom(change, others)
   if (cycle === null) return []
   const names = [...cycle, ...cycle.slice(0, 1)].map(nameOf)
@@ -74,7 +77,7 @@ function waitsForItself(change: OpenChange, others: readonly OpenChange[]): read
   ]
 }
 
-function overlapFinding(change: OpenChange, { other, same, nested }: Overlap): Finding {
+function overlapFinding(change: OpenRiskChange, { other, same, nested }: Overlap): Finding {
   const [path] = same.length > 0 ? same : nested
   const place = path === undefined ? {} : { path }
   if (same.length === 0) {
@@ -103,7 +106,7 @@ function overlapFinding(change: OpenChange, { other, same, nested }: Overlap): F
   }
 }
 
-function nameOf({ changeId, title }: OpenChange): string {
+function nameOf({ changeId, title }: OpenRiskChange): string {
   return `${shortId(changeId)} (${title})`
 }
 
@@ -115,7 +118,7 @@ interface Writer {
   readonly edits: readonly { readonly path: string }[]
 }
 
-interface Overlap<Other extends Writer = OpenChange> {
+interface Overlap<Other extends Writer = OpenRiskChange> {
   readonly other: Other
   readonly same: readonly string[]
   /** The paths of this change that are a parent or child of a path of the other. */

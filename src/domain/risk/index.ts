@@ -4,13 +4,13 @@ export {
   hasOnlySecrets,
   isSame,
   type BakingChange,
-  type Edit,
+  type RiskEdit,
   type Finding,
   type InputLimit,
-  type OpenChange,
-  type Outcome,
+  type OpenRiskChange,
+  type PastOutcome,
   type PastChange,
-  type Plan,
+  type RiskPlan,
   type Severity,
   type Subject,
   type TriedChoice,
@@ -22,15 +22,15 @@ export { coverageText, riskLabel } from './label.js'
 export {
   ratingOf,
   type Basis,
-  type Coverage,
-  type Obstacle,
+  type BasisCoverage,
+  type BasisObstacle,
   type Rating,
   type Unevaluated,
 } from './basis/basis.js'
 
 export { checkSettings } from './values/check-settings.js'
 export { findDeprecatedNames } from './values/deprecated-names.js'
-export type { Setting } from './values/setting.js'
+export type { RiskSetting } from './values/setting.js'
 export type { KnownSecret } from './security/secrets.js'
 export { findConflicts } from './conflicts.js'
 export { findOneWayPaths } from './rollback.js'

@@ -2,10 +2,10 @@
 import { isLayoutPath, parseLayout } from '../../core/approval/index.js'
 import { layoutEffects, type LayoutEffect } from '../layouts/index.js'
 import type { JsonObject } from '../../core/signing/index.js'
-import { isSame, type Edit, type Finding, type Subject } from './subject.js'
+import { isSame, type RiskEdit, type Finding, type Subject } from './subject.js'
 
 /** Any other value at the path of a layout is rated like a setting. */
-const isLayoutEdit = ({ path, after }: Edit): boolean =>
+const isLayoutEdit = ({ path, after }: RiskEdit): boolean =>
   isLayoutPath(path) && (after === undefined || parseLayout(after) !== undefined)
 
 /** The subject as the analyses of settings see it. */

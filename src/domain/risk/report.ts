@@ -8,7 +8,7 @@ import { isAboutUnseen } from './changed-paths.js'
 import { fitted } from './fitted.js'
 import { findLayoutEffects, withoutLayouts } from './layouts.js'
 import { planFindings, planSubjects } from './own-plan.js'
-import { severities, type Edit, type Finding, type Severity, type Subject } from './subject.js'
+import { severities, type RiskEdit, type Finding, type Severity, type Subject } from './subject.js'
 import { choiceFindings, choiceSubjects, findUnratedChoices } from './choices.js'
 
 interface Forecast {
@@ -128,7 +128,7 @@ export function assess(
 }
 
 /** The nodes never lower these numbers, and never bring back a removed person or a revoked key. */
-const isFinal = ({ path, after }: Edit): boolean =>
+const isFinal = ({ path, after }: RiskEdit): boolean =>
   [featureLevelPath, auditFromPath].includes(path) ||
   (/^\/sys\/(people|keys)\//.test(path) &&
     ['removed', 'revoked'].includes(membersOf(after)['status'] as string))

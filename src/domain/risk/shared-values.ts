@@ -2,7 +2,7 @@
 import { asDocument, defaultPrefixesIn } from '../../core/approval/index.js'
 import { readsCovering } from '../../base/prefixes.js'
 import { membersOf } from '../../base/unknown-json.js'
-import { afterChanges, isSame, type Edit, type Subject } from './subject.js'
+import { afterChanges, isSame, type RiskEdit, type Subject } from './subject.js'
 
 /** The review of services reports the units that do not read the shared prefix yet. */
 export function withoutMoves(subject: Subject): Subject {
@@ -16,7 +16,7 @@ export function withoutMoves(subject: Subject): Subject {
   }
   if (sharedBy.size === 0) return subject
   const next = afterChanges(configuration, [subject])
-  const asSeen = (edit: Edit): readonly Edit[] => {
+  const asSeen = (edit: RiskEdit): readonly RiskEdit[] => {
     const { path, before } = edit
     if (edit.after !== undefined) return [edit]
     const after = readsCovering(path)

@@ -6,10 +6,10 @@ import type { Genesis, ProposeBody } from '../../core/approval/index.js'
 import { partitionPoint } from '../../base/binary-search.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../core/signing/index.js'
 import type { ApprovalGap } from '../governance/index.js'
-import type { Around } from '../layouts/index.js'
+import type { LayoutSurroundings } from '../layouts/index.js'
 import type { Sentence } from '../wording/index.js'
 
-export interface Edit {
+export interface RiskEdit {
   readonly path: string
   /** Undefined if the path has no value. */
   readonly before: Json | undefined
@@ -28,15 +28,15 @@ export interface ConfigurationView {
   under(prefix: string): Iterable<readonly [path: string, value: Json]>
 }
 
-export interface OpenChange {
+export interface OpenRiskChange {
   readonly changeId: string
   readonly title: string
-  readonly edits: readonly Edit[]
+  readonly edits: readonly RiskEdit[]
   /** The changes that must be active before this one. */
   readonly dependsOn: readonly string[]
 }
 
-/** An active change that is still in its bake time, during which its signals are watched. */
+/** An active change that is still in its bake time, during which its metrics are watched. */
 export interface BakingChange {
   readonly changeId: string
   readonly title: string
@@ -49,17 +49,17 @@ export interface BakingChange {
 }
 
 /** The outcome of an activated change. `open` means that it is not known yet. */
-export type Outcome = 'quiet' | 'rolled-back' | 'blamed' | 'open'
+export type PastOutcome = 'quiet' | 'rolled-back' | 'blamed' | 'open'
 
 export interface PastChange {
   readonly changeId: string
   readonly author: string
   /** Log time, in milliseconds since the Unix epoch. */
   readonly activatedAt: number
-  readonly edits: readonly Edit[]
+  readonly edits: readonly RiskEdit[]
   /** The changes that had to be active before this one. */
   readonly dependsOn?: readonly string[]
-  readonly outcome: Outcome
+  readonly outcome: PastOutcome
   /** Set if `edits` has only the edits at the subject's paths, and the change wrote more. */
   readonly isExcerpt?: true
 }
@@ -75,9 +75,9 @@ interface Approvals {
 }
 
 /** The values that a change specifies for its own rollback. */
-export interface Plan {
+export interface RiskPlan {
   /** `before` is the current value, as in the edits of the change. */
-  readonly edits: readonly Edit[]
+  readonly edits: readonly RiskEdit[]
   readonly sealed?: readonly string[]
   /** The combined effect of the change and its plan on later approvals. */
   readonly approvals?: Approvals
@@ -100,13 +100,13 @@ export interface TriedChoices {
 export type InputLimit =
   'history' | 'folder' | 'environment' | 'large-values' | 'documents' | 'restricted'
 
-export interface Subject extends OpenChange {
+export interface Subject extends OpenRiskChange {
   /** The paths at which the change writes a sealed value, if any. They are not in `edits`. */
   readonly sealed?: readonly string[]
   /** They are among the first values of the service that they are sealed for, and no rule depends on the tier. */
   readonly sealsFirstValues?: true
   /** Absent if a rollback would restore the current values, or if there is no rollback. */
-  readonly plan?: Plan
+  readonly plan?: RiskPlan
   /** Set for a standing approval. `configuration` has the current values of its paths, except the `restricted` ones. */
   readonly choices?: TriedChoices & { readonly restricted: readonly string[] }
   readonly author: string
@@ -114,8 +114,8 @@ export interface Subject extends OpenChange {
   readonly now: number
   readonly configuration: ConfigurationView
   /** The layouts over the change, and the settings that they may move. Absent if there is no layout. */
-  readonly around?: Around
-  readonly open: readonly OpenChange[]
+  readonly around?: LayoutSurroundings
+  readonly open: readonly OpenRiskChange[]
   readonly baking?: readonly BakingChange[]
   /** The services that are known to be watching one of the change's paths. */
   readonly consumers?: readonly string[]
@@ -123,7 +123,7 @@ export interface Subject extends OpenChange {
   readonly undeliverable?: readonly Finding[]
   /** Present only for a change to people, keys or policies. */
   readonly approvals?: Approvals
-  /** The signals that can get the change rolled back. */
+  /** The metrics that can get the change rolled back. */
   readonly signals?: readonly string[]
   /** The checks that must pass before the change takes effect. */
   readonly checks?: readonly string[]
@@ -186,7 +186,7 @@ export function configurationOf(values: ReadonlyMap<string, Json>): Configuratio
 /** Returns the configuration after these changes. They write disjoint paths, so their order is irrelevant. */
 export function afterChanges(
   before: ConfigurationView,
-  changes: Iterable<Pick<OpenChange, 'edits'>>,
+  changes: Iterable<Pick<OpenRiskChange, 'edits'>>,
 ): ConfigurationView {
   const written = new Map<string, Json | undefined>()
   for (const { edits } of changes) for (const { path, after } of edits) written.set(path, after)

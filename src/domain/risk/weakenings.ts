@@ -4,7 +4,7 @@ import { describeDocuments } from '../governance/index.js'
 import { asFindingMessage, type Sentence, type Weakening } from '../wording/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import { servicesPrefix } from './impact/services.js'
-import type { ConfigurationView, Edit, Finding, Severity, Subject } from './subject.js'
+import type { ConfigurationView, RiskEdit, Finding, Severity, Subject } from './subject.js'
 import { utcText } from './utc-text.js'
 
 /** A rule counts once for the score, so a new person with a key and a group is as risky as one of the three. */
@@ -45,7 +45,7 @@ export function findWeakenings({
     {
       timeText: (ms) => (ms < msMax ? utcText(ms) : 'a time after the year 9999'),
       defaults: approvals?.defaults,
-      isClaimed: (signal) => (claimed ??= signalsOfServices(configuration)).has(signal),
+      isClaimed: (metric) => (claimed ??= metricsOfServices(configuration)).has(metric),
     },
   )
   return [
@@ -58,7 +58,7 @@ export function findWeakenings({
 }
 
 /** Choices are as risky as their values, which are rated one by one. The values of a form are not known yet. */
-function findStandingApproval({ path, after }: Edit): readonly Finding[] {
+function findStandingApproval({ path, after }: RiskEdit): readonly Finding[] {
   if (!isStandingPath(path) || after === undefined) return []
   const hasForms = membersOf(after)['forms'] !== undefined
   return [
@@ -76,7 +76,7 @@ function findStandingApproval({ path, after }: Edit): readonly Finding[] {
   ]
 }
 
-function signalsOfServices(configuration: ConfigurationView): ReadonlySet<unknown> {
+function metricsOfServices(configuration: ConfigurationView): ReadonlySet<unknown> {
   const services = [...configuration.under(servicesPrefix)]
   return new Set(services.flatMap(([, service]) => listOf(membersOf(service)['signals'])))
 }

@@ -1,5 +1,5 @@
 import type { Json } from '../../core/signing/index.js'
-import type { Edit } from './subject.js'
+import type { RiskEdit } from './subject.js'
 
 /** A member of an object or list costs about as much as this many characters. */
 const memberWeight = 8
@@ -16,6 +16,6 @@ export function weightOf(value: Json | undefined): number {
   return weight
 }
 
-export function weightOfEdit({ before, after }: Edit): number {
+export function weightOfEdit({ before, after }: RiskEdit): number {
   return editWeight + weightOf(before) + weightOf(after)
 }

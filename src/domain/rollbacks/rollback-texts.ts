@@ -1,7 +1,7 @@
 /** How a change can be undone. Approving the change also approves this rollback. */
 import {
   featureLevelPath,
-  unitReportsTrigger,
+  replicaReportsTrigger,
   type ProposeBody,
 } from '../../core/approval/index.js'
 import { lengthText } from '../../base/time-text.js'
@@ -44,7 +44,7 @@ export function describeRollback(
     ...stepTexts(steps, options),
     ...stays.map((path) => phrase`${notRestored} ${escapeLine(path)}`),
     rollbackNeedsText(rollback),
-    ...(triggers.includes(unitReportsTrigger)
+    ...(triggers.includes(replicaReportsTrigger)
       ? ['Detectors request it when replicas refuse the change, fail or fall silent.']
       : []),
     ...(asked.length === 0 ? [] : [`requested by ${asked.map(escapeLine).join(', ')}`]),

@@ -4,31 +4,31 @@ import { mapInSteps, type Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
 import type { History } from './blame.js'
 import { explainQueues } from './queue-wait.js'
-import { Reach, type DeliveredChange } from './reach.js'
+import { Reach, type ReachedDelivery } from './reach.js'
 import { isSettling, survivorsOf } from './recovery.js'
 import { explainWait, type StageTerms } from './stage-wait.js'
-import { standingsOf, stragglerOf, type Standing } from './standing.js'
-import type { Adoption, KnownUnit, Straggler } from './types.js'
+import { progressOfReplicas, stragglerOf, type ReplicaProgress } from './standing.js'
+import type { Adoption, KnownReplica, Straggler } from './types.js'
 import { allOf, countsOf, reportersOf } from './stage-evidence.js'
 
 export interface AdoptionOptions {
-  /** False while the node does not know all units yet, as after its start. */
+  /** False while the node does not know all replicas yet, as after its start. */
   readonly isViewComplete: boolean
   /** Set if the change's stages wait for reports. */
   readonly reports?: StageTerms
 }
 
-const unheard: readonly Standing['state'][] = ['silent', 'unknown', 'unreporting']
+const unheard: readonly ReplicaProgress['state'][] = ['silent', 'unknown', 'unreporting']
 
 /** Pass a `Reach` that you keep, if you ask about the same change often. */
 export function* adoptionOf(
-  change: DeliveredChange | Reach,
-  units: readonly KnownUnit[],
+  change: ReachedDelivery | Reach,
+  replicas: readonly KnownReplica[],
   options: AdoptionOptions,
 ): Steps<Adoption> {
   const reach = change instanceof Reach ? change : new Reach(change)
   const { delivery, rolledBackAt } = reach.change
-  const standings = yield* standingsOf(reach, units)
+  const standings = yield* progressOfReplicas(reach, replicas)
   const readers = yield* filterInSteps(standings, ({ state }) => state !== 'elsewhere')
   const history: History = { changes: [], revisionAt: (time) => reach.loggedAt(time) }
   const reporters = yield* reportersOf(readers, () => true, { delivery, applied: 100, history })
@@ -44,8 +44,8 @@ export function* adoptionOf(
     ({ state, unit }) =>
       state === 'unreached' && unit.early?.includes(delivery.moves[0]?.index ?? 0) === true,
   )
-  // A unit that is gone is not waited for. It is still named, unless another has replaced it.
-  const counted = new Set<KnownUnit>()
+  // A replica that is gone is not waited for. It is still named, unless another has replaced it.
+  const counted = new Set<KnownReplica>()
   yield* eachInSteps(survivors, ({ unit }) => counted.add(unit))
   const uncounted = yield* filterInSteps(
     readers,
@@ -84,8 +84,8 @@ export function* adoptionOf(
   }
 }
 
-/** The registry lists a unit with a problem once for each signer that reports it. */
-function withoutRepeats(readers: readonly Standing[]): Steps<readonly Standing[]> {
+/** The registry lists a replica with a problem once for each signer that reports it. */
+function withoutRepeats(readers: readonly ReplicaProgress[]): Steps<readonly ReplicaProgress[]> {
   const seen = new Set<string>()
   return filterInSteps(readers, ({ unit, state }) => {
     if (unit.problem === undefined) return true

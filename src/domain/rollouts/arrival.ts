@@ -1,4 +1,4 @@
-/** Says how long a change without stages will take to reach the units that read it. */
+/** Says how long a change without stages will take to reach the replicas that read it. */
 import { groupInSteps } from '../../base/lists-in-steps.js'
 import { covers } from '../../base/prefixes.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
@@ -6,17 +6,17 @@ import { lengthText } from '../../base/time-text.js'
 import { counted } from '../../base/wording.js'
 import { takesAtRestart, roleOf, serviceOf } from './known-unit.js'
 import type { TurnTimes } from './turn-times.js'
-import type { KnownUnit } from './types.js'
+import type { KnownReplica } from './types.js'
 
 const servicesNamedMax = 3
 
 const withoutTurns = {
-  'in place': (units: string) => `It reaches ${units} within seconds, through the library.`,
-  live: (units: string) => `It reaches ${units} within seconds, without a restart.`,
-  'at a restart': (units: string) =>
-    `For ${units} the time is not known: the program may take it only when somebody restarts or reloads it.`,
-  unknown: (units: string) =>
-    `For ${units} the time is not known: no current report says how a change is taken.`,
+  'in place': (replicas: string) => `It reaches ${replicas} within seconds, through the library.`,
+  live: (replicas: string) => `It reaches ${replicas} within seconds, without a restart.`,
+  'at a restart': (replicas: string) =>
+    `For ${replicas} the time is not known: the program may take it only when somebody restarts or reloads it.`,
+  unknown: (replicas: string) =>
+    `For ${replicas} the time is not known: no current report says how a change is taken.`,
 } as const
 
 interface Estimate {
@@ -25,18 +25,18 @@ interface Estimate {
   readonly text: string
 }
 
-/** `readers` are the units that read one of the `paths`. The slowest services come first. */
+/** `readers` are the replicas that read one of the `paths`. The slowest services come first. */
 export function* explainArrival(
-  readers: readonly KnownUnit[],
+  readers: readonly KnownReplica[],
   msOfTurn: TurnTimes['msOf'],
   paths: readonly string[] = [],
 ): Steps<readonly string[]> {
   if (readers.length === 0)
     return ['No replica reports on these paths, so it is not known when programs get it.']
-  const byWay = yield* groupInSteps(readers, (unit) => wayOf(unit, paths))
+  const byWay = yield* groupInSteps(readers, (replica) => wayOf(replica, paths))
   const services = yield* groupInSteps(byWay.get('in turns') ?? [], serviceOf)
-  const estimates = yield* mapInSteps([...services.values()], (units) =>
-    estimateOf(units, msOfTurn),
+  const estimates = yield* mapInSteps([...services.values()], (replicas) =>
+    estimateOf(replicas, msOfTurn),
   )
   const sorted = estimates.toSorted((a, b) => (a.ms === b.ms ? 0 : b.ms - a.ms))
   const more = sorted.length - servicesNamedMax
@@ -51,29 +51,32 @@ export function* explainArrival(
   ]
 }
 
-function wayOf(unit: KnownUnit, paths: readonly string[]): keyof typeof withoutTurns | 'in turns' {
-  if (unit.presence !== 'reporting' || unit.problem?.kind === 'silent') return 'unknown'
-  if (takesLive(unit, paths)) return 'live'
-  if (takesAtRestart(unit) || unit.isOnlyWritten === true) return 'at a restart'
-  const kind = unit.readMode?.kind
+function wayOf(
+  replica: KnownReplica,
+  paths: readonly string[],
+): keyof typeof withoutTurns | 'in turns' {
+  if (replica.presence !== 'reporting' || replica.problem?.kind === 'silent') return 'unknown'
+  if (takesLive(replica, paths)) return 'live'
+  if (takesAtRestart(replica) || replica.isOnlyWritten === true) return 'at a restart'
+  const kind = replica.readMode?.kind
   if (kind === 'library') return 'in place'
   return kind === 'environment' || kind === 'files' ? 'in turns' : 'unknown'
 }
 
-function takesLive({ readMode, reads }: KnownUnit, paths: readonly string[]): boolean {
+function takesLive({ readMode, reads }: KnownReplica, paths: readonly string[]): boolean {
   const live = readMode?.live ?? []
   const own = live.length === 0 ? [] : paths.filter((path) => covers(reads, path))
   return own.length > 0 && own.every((path) => covers(live, path))
 }
 
-function estimateOf(units: readonly KnownUnit[], msOfTurn: TurnTimes['msOf']): Estimate {
-  const [name = ''] = units.slice(0, 1).map((unit) => roleOf(unit) || unit.person)
-  const rounds = roundsOf(units.length)
+function estimateOf(replicas: readonly KnownReplica[], msOfTurn: TurnTimes['msOf']): Estimate {
+  const [name = ''] = replicas.slice(0, 1).map((replica) => roleOf(replica) || replica.person)
+  const rounds = roundsOf(replicas.length)
   const who =
-    units.length === 1
+    replicas.length === 1
       ? `The replica of ${name} restarts or reloads for it`
-      : `The ${units.length} replicas of ${name} restart or reload a few at a time, in up to ${rounds} rounds`
-  const turnMs = units.reduce((most, unit) => Math.max(most, msOfTurn(unit) ?? -1), -1)
+      : `The ${replicas.length} replicas of ${name} restart or reload a few at a time, in up to ${rounds} rounds`
+  const turnMs = replicas.reduce((most, replica) => Math.max(most, msOfTurn(replica) ?? -1), -1)
   if (turnMs < 0) {
     return {
       ms: Infinity,
@@ -85,7 +88,7 @@ function estimateOf(units: readonly KnownUnit[], msOfTurn: TurnTimes['msOf']): E
   return { ms: rounds * turnMs, text: `${who}. ${time}` }
 }
 
-/** Follows the budget of progress.ts for units that all stay healthy. A test compares it with the real queue. */
+/** Follows the budget of progress.ts for replicas that all stay healthy. A test compares it with the real queue. */
 export function roundsOf(size: number): number {
   let rounds = 0
   for (let done = 0; done < size; rounds++) {

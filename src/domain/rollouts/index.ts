@@ -19,16 +19,21 @@ export { hasUnheardPlaces } from './places.js'
 export { lastStepOf, Reach } from './reach.js'
 export { selectionOf } from './selection.js'
 export type { StandsIn } from './entries.js'
-export { countingReporters, distinctReporters, membersOf, type Documents } from './reporters.js'
-export { silenceMsOf, UnitRegistry, type RegistryOptions, type Taken } from './registry.js'
-export { relayCycleMs, reportClockSkewMsMax, unitForgottenAfterMs } from './limits.js'
+export {
+  countingReporters,
+  distinctReporters,
+  membersOf,
+  type ReporterDocuments,
+} from './reporters.js'
+export { silenceMsOf, ReplicaRegistry, type RegistryOptions, type Taken } from './registry.js'
+export { relayCycleMs, reportClockSkewMsMax, replicaForgottenAfterMs } from './limits.js'
 export { countsAgainst, type History } from './blame.js'
 export { recoveryOf, settled, survivorsOf } from './recovery.js'
-export type { SignalProblem } from './stage-wait.js'
+export type { MetricProblem } from './stage-wait.js'
 export { explainArrival } from './arrival.js'
 export { TurnTimes } from './turn-times.js'
 export { findStageWarnings } from './stage-warnings.js'
-export { isUnwell, standingsOf, stragglerOf, type Standing } from './standing.js'
+export { isUnwell, progressOfReplicas, stragglerOf, type ReplicaProgress } from './standing.js'
 export {
   allOf,
   countsOf,
@@ -37,22 +42,22 @@ export {
   runningSince,
   isEvidence,
   lackOf,
-  lacksUnit,
+  lacksReplica,
   reportersOf,
   type Criteria,
-  type Failure,
+  type StageFailure,
   type Reporters,
 } from './stage-evidence.js'
 export { firstHarmOf, isFailing } from './accidents.js'
 export { explainVerdict, rollbackObstacleText } from './verdict/explain.js'
-export type { Symptom } from './verdict/comparison.js'
-export type { Sight } from './verdict/survey.js'
+export type { ComparisonSymptom } from './verdict/comparison.js'
+export type { SurveySight } from './verdict/survey.js'
 export type { Ruling } from './verdict/ruling.js'
 export { Verdicts } from './verdict/verdicts.js'
 export { namesForServices, namesInNeed } from './coverage.js'
 export { curedAfterMs, isCure, isCured } from './cure.js'
 export { findOutsideCauses, isHeldByCallers } from './outside-causes.js'
-export { isOutweighed, type Register } from './weight.js'
+export { isOutweighed, type WeightRegister } from './weight.js'
 export { announcedMs, queueKeyOf, queueOf, turnAt, type Queue, type QueuedChange } from './queue.js'
 export { leftOutBy } from './left-out.js'
 export {

@@ -1,4 +1,4 @@
-/** Finds the changes that reached other units just before a service failed with values that it had run well. */
+/** Finds the changes that reached other replicas just before a service failed with values that it had run well. */
 import {
   globMatches,
   serviceScopeOf,
@@ -21,18 +21,18 @@ import {
 import type { History } from './blame.js'
 import { serviceOf } from './known-unit.js'
 import type { Reach } from './reach.js'
-import type { Documents } from './reporters.js'
+import type { ReporterDocuments } from './reporters.js'
 import type { Reporters } from './stage-evidence.js'
-import type { KnownUnit } from './types.js'
-import { isOutweighed, type Register } from './weight.js'
+import type { KnownReplica } from './types.js'
+import { isOutweighed, type WeightRegister } from './weight.js'
 
 /** The failure of one reporter's service that something else may explain. */
 export interface OutsideCause {
-  readonly failed: readonly KnownUnit[]
-  /** All reporting units of the service. */
+  readonly failed: readonly KnownReplica[]
+  /** All reporting replicas of the service. */
   readonly units: number
   readonly since: Ms
-  /** The changes or rollbacks that reached other units just before. */
+  /** The changes or rollbacks that reached other replicas just before. */
   readonly changes: readonly Reach[]
   /** Those of them that a service reads which this one calls, as its document says. */
   readonly called: readonly Reach[]
@@ -40,27 +40,28 @@ export interface OutsideCause {
 
 interface Moment {
   readonly nowMs: Ms
-  readonly units: readonly KnownUnit[]
+  readonly units: readonly KnownReplica[]
   /** Those of them that may be failing. */
-  readonly troubled: readonly KnownUnit[]
+  readonly troubled: readonly KnownReplica[]
 }
 
 /** How long the failure of one unrelated service holds a stage. */
 const strangerMsMax = 120_000
 
-export const reportedServiceOf = (unit: KnownUnit): string => `${unit.signer} ${serviceOf(unit)}`
+export const reportedServiceOf = (replica: KnownReplica): string =>
+  `${replica.signer} ${serviceOf(replica)}`
 
 /** The result is keyed by {@link reportedServiceOf}. */
 export function* findOutsideCauses(
   { units, troubled, nowMs }: Moment,
   history: History,
-  documents: Documents,
+  documents: ReporterDocuments,
 ): Steps<ReadonlyMap<string, OutsideCause>> {
   const causes = new Map<string, OutsideCause>()
   const down = yield* filterInSteps(troubled, isFailing)
   const surprised = yield* filterInSteps(down, hasRunWell)
   const readers = new Map<Reach, boolean>()
-  let services: ReadonlyMap<string, readonly KnownUnit[]> | undefined
+  let services: ReadonlyMap<string, readonly KnownReplica[]> | undefined
   for (const [key, failed] of yield* groupInSteps(surprised, reportedServiceOf)) {
     yield 0
     const first = failed.reduce((a, b) => (harmedAtOf(b) < harmedAtOf(a) ? b : a))
@@ -89,7 +90,7 @@ export function* findOutsideCauses(
   return causes
 }
 
-const isThere = ({ presence, isReplaced }: KnownUnit): boolean =>
+const isThere = ({ presence, isReplaced }: KnownReplica): boolean =>
   presence === 'reporting' && !isReplaced
 
 /**
@@ -100,7 +101,7 @@ export function* isHeldByCallers(
   causes: readonly OutsideCause[],
   reach: Reach,
   reporters: Reporters,
-  { nowMs, reads }: { readonly nowMs: Ms; readonly reads: Register },
+  { nowMs, reads }: { readonly nowMs: Ms; readonly reads: WeightRegister },
 ): Steps<boolean> {
   const callers = causes.filter(
     ({ failed, units, changes }) =>
@@ -114,12 +115,12 @@ export function* isHeldByCallers(
   return callers.length > 0 && !(yield* isOutweighed(witnesses, reach, reporters, reads))
 }
 
-const personOf = (documents: Documents, id: Id): Person | undefined =>
+const personOf = (documents: ReporterDocuments, id: Id): Person | undefined =>
   documents.get(`/sys/people/${id}`, 'tree')?.content.value as Person | undefined
 
 type Callee = Pick<Service, 'reads'>
 
-function calleesOf(documents: Documents, name: Id): readonly Callee[] {
+function calleesOf(documents: ReporterDocuments, name: Id): readonly Callee[] {
   const documentOf = (id: Id): Service | undefined =>
     documents.get(`/sys/services/${id}`, 'tree')?.content.value as Service | undefined
   return (documentOf(name)?.calls ?? []).map(({ service: id }) => {
@@ -132,20 +133,20 @@ function calleesOf(documents: Documents, name: Id): readonly Callee[] {
 const isReadByAny = ({ change: { paths } }: Reach, services: readonly Callee[]): boolean =>
   services.some(({ reads }) => reads.some((glob) => paths.some((path) => globMatches(glob, path))))
 
-function* hasReachedAny(reach: Reach, units: readonly KnownUnit[]): Steps<boolean> {
-  const has = (unit: KnownUnit): boolean =>
-    reach.isReadBy(unit) && reach.deliveredAt(unit) !== undefined
-  return (yield* reach.map(units, has)).includes(true)
+function* hasReachedAny(reach: Reach, replicas: readonly KnownReplica[]): Steps<boolean> {
+  const has = (replica: KnownReplica): boolean =>
+    reach.isReadBy(replica) && reach.deliveredAt(replica) !== undefined
+  return (yield* reach.map(replicas, has)).includes(true)
 }
 
-/** Returns the changes that went out to others shortly before the unit failed, unless undoing them has not helped. */
+/** Returns the changes that went out to others shortly before the replica failed, unless undoing them has not helped. */
 function changesJustBefore(
-  unit: KnownUnit,
+  replica: KnownReplica,
   { changes, revisionAt }: History,
   nowMs: Ms,
 ): readonly Reach[] {
-  const since = harmedAtOf(unit)
-  const own = failedWithOf(unit)
+  const since = harmedAtOf(replica)
+  const own = failedWithOf(replica)
   const after = Math.max(revisionAt(since - togetherMs), own)
   const [upTo, cleared] = [revisionAt(since), revisionAt(nowMs - recoveredWithinMs)]
   const isJustBefore = (index: number): boolean => index > after && index <= upTo
@@ -160,6 +161,6 @@ function changesJustBefore(
       ![...moves, ...selections].some(({ index }) => isJustBefore(index))
     )
       return false
-    return !reach.isReadBy(unit) || (reach.deliveredAt(unit) ?? Infinity) > own
+    return !reach.isReadBy(replica) || (reach.deliveredAt(replica) ?? Infinity) > own
   })
 }

@@ -1,6 +1,6 @@
 /**
- * A unit that leaves with a change keeps its place, because a clean exit and a probe's stop look like a deployment. The
- * units without the change tell them apart, and so does what happens next in that place.
+ * A replica that leaves with a change keeps its place, because a clean exit and a probe's stop look like a deployment. The
+ * replicas without the change tell them apart, and so does what happens next in that place.
  */
 import { durationMs, type Delivery, type Ms, type Stage } from '../../core/approval/index.js'
 import { eachInSteps, filterInSteps } from '../../base/lists-in-steps.js'
@@ -8,28 +8,28 @@ import type { Steps } from '../../base/steps.js'
 import { withFields } from '../../base/with-fields.js'
 import { isFailing } from './accidents.js'
 import type { History } from './blame.js'
-import { distinctReporters, type Reporter } from './reporters.js'
+import { distinctReporters, type KnownReporter } from './reporters.js'
 import { settleMsOf, briefMsAfter } from './services.js'
-import { isReached, type Standing } from './standing.js'
+import { isReached, type ReplicaProgress } from './standing.js'
 
-/** Stops in one place that make a loop. Fewer are enough if the units without the change go on undisturbed. */
+/** Stops in one place that make a loop. Fewer are enough if the replicas without the change go on undisturbed. */
 const loopStops = { alone: 3, compared: 2 }
-/** A supervisor that wants a unit has started it again by then. */
+/** A supervisor that wants a replica has started it again by then. */
 const unwantedAfterMsMin = 30_000
 
 /**
- * Returns the standings of one reporter's units. A loop of restarts becomes `died`. A place that the current stage has
- * lost stays as `left`, or as `heir` if a unit without the change has taken it. All others that have left are dropped.
+ * Returns the standings of one reporter's replicas. A loop of restarts becomes `died`. A place that the current stage has
+ * lost stays as `left`, or as `heir` if a replica without the change has taken it. All others that have left are dropped.
  */
 export function* withPlaces(
-  own: readonly Standing[],
+  own: readonly ReplicaProgress[],
   delivery: Delivery,
   history: History,
-): Steps<readonly Standing[]> {
+): Steps<readonly ReplicaProgress[]> {
   if (!own.some(({ unit, stops }) => unit.presence === 'left' || stops !== undefined)) return own
   const places = new Places(delivery, history)
   const losses = yield* places.lossesAmong(own)
-  const standings: Standing[] = []
+  const standings: ReplicaProgress[] = []
   yield* eachInSteps(own, (one) => {
     const standing = places.standingOf(one, losses)
     if (standing !== undefined) standings.push(standing)
@@ -38,34 +38,34 @@ export function* withPlaces(
 }
 
 /**
- * True if the current stage got its units before this node listened, and none of them has reported since. The change may
+ * True if the current stage got its replicas before this node listened, and none of them has reported since. The change may
  * have stopped them, so their places are not free.
  */
 export function* hasUnheardPlaces(
-  standings: readonly Standing[],
-  counts: (reporter: Reporter) => boolean,
+  standings: readonly ReplicaProgress[],
+  counts: (reporter: KnownReporter) => boolean,
   { moves, selections }: Delivery,
   listensSince: Ms,
 ): Steps<boolean> {
   const begunAt = moves.at(-1)?.index ?? 0
   const { index = -1, at: selectedAt = 0 } = selections?.at(-1) ?? {}
   if (index < begunAt || selectedAt >= listensSince) return false
-  const isOfStage = (one: Standing): boolean => isReached(one) && (one.at ?? 0) >= begunAt
+  const isOfStage = (one: ReplicaProgress): boolean => isReached(one) && (one.at ?? 0) >= begunAt
   const heard = yield* filterInSteps(standings, (one) => [one, ...stopsOf(one)].some(isOfStage))
   return !(yield* distinctReporters(heard.map(({ unit }) => unit))).some(counts)
 }
 
-const stopsOf = (one: Standing): readonly Standing[] =>
+const stopsOf = (one: ReplicaProgress): readonly ReplicaProgress[] =>
   one.state === 'left' ? [...(one.stops ?? []), one] : (one.stops ?? [])
 
-/** What the current stage has lost of one reporter's units, compared with the units that it has not reached. */
+/** What the current stage has lost of one reporter's replicas, compared with the replicas that it has not reached. */
 interface Losses {
-  /** The places whose unit has left during this stage, before it had run the change for the stage's time. */
-  readonly lost: ReadonlySet<Standing>
+  /** The places whose replica has left during this stage, before it had run the change for the stage's time. */
+  readonly lost: ReadonlySet<ReplicaProgress>
   readonly isUndisturbed: boolean
-  /** True if leaving is at least half as common without the change, and the stage still has a unit. */
+  /** True if leaving is at least half as common without the change, and the stage still has a replica. */
   readonly isCommon: boolean
-  /** True if the lost units were few and well, and nobody has asked for them again. */
+  /** True if the lost replicas were few and well, and nobody has asked for them again. */
   readonly isScaledDown: boolean
 }
 
@@ -81,7 +81,7 @@ class Places {
     this.#stage = moves.length < stages.length ? stages[moves.length - 1] : undefined
   }
 
-  *lossesAmong(own: readonly Standing[]): Steps<Losses> {
+  *lossesAmong(own: readonly ReplicaProgress[]): Steps<Losses> {
     const stage = this.#stage
     const bakeMs = durationMs(stage?.bake ?? '0s')
     const readers = yield* filterInSteps(
@@ -98,7 +98,7 @@ class Places {
         !names.has(one.unit.unit) && !names.has(stop.unit.unit) && !this.#wasHealthy(stop, bakeMs)
       )
     })
-    // Jobs come and go all the time, so only the units that ran when the stage began are compared.
+    // Jobs come and go all the time, so only the replicas that ran when the stage began are compared.
     const others = yield* filterInSteps(
       readers,
       (one) => !names.has(one.unit.unit) && !this.#hasLostChange(one) && this.#wasSteady(one),
@@ -111,7 +111,7 @@ class Places {
     const unwantedAt = nowMs - Math.max(bakeMs, unwantedAfterMsMin)
     const vacant = lost.filter(({ state }) => state === 'left')
     const isEmpty = having.every(({ at = 0 }) => at < this.#begunAt)
-    const places = new Set<Standing>()
+    const places = new Set<ReplicaProgress>()
     yield* eachInSteps(lost, (one) => places.add(one))
     return {
       lost: places,
@@ -123,7 +123,7 @@ class Places {
     }
   }
 
-  standingOf(one: Standing, losses: Losses): Standing | undefined {
+  standingOf(one: ReplicaProgress, losses: Losses): ReplicaProgress | undefined {
     const { lost, isUndisturbed, isCommon, isScaledDown } = losses
     if (one.state === 'elsewhere') return one.unit.presence === 'left' ? undefined : one
     if (this.#isShortLived(one)) return withFields(one, { hasOlderProblem: true })
@@ -133,7 +133,7 @@ class Places {
       const isExcused = isScaledDown || isCommon
       const isKept = lost.has(one) && (one.unit.problem !== undefined || !isExcused)
       if (isKept) return { ...one, at: one.at ?? this.#begunAt }
-      // Units without the change that keep stopping show that it is not the cause.
+      // Replicas without the change that keep stopping show that it is not the cause.
       return one.at === undefined && isFailing(one.unit)
         ? withFields(one, { hasOlderProblem: true })
         : undefined
@@ -144,15 +144,15 @@ class Places {
     return { ...one, at: this.#begunAt, state: 'heir' }
   }
 
-  /** True for a job, and for a unit that was stopped again and again before the change and still is. */
-  #isShortLived({ stops = [], unit }: Standing): boolean {
+  /** True for a job, and for a replica that was stopped again and again before the change and still is. */
+  #isShortLived({ stops = [], unit }: ReplicaProgress): boolean {
     const first = stops.slice(0, loopStops.alone)
     if (first.length < loopStops.alone || first.some((stop) => this.#hadChange(stop))) return false
     return unit.heardAt - unit.startedAt <= briefMsAfter(unit.stops ?? [])
   }
 
-  /** Only stops count after which the unit was started again, and only in a place that was steady before the change. */
-  #asLoop(one: Standing, stopsMin: number): Standing | undefined {
+  /** Only stops count after which the replica was started again, and only in a place that was steady before the change. */
+  #asLoop(one: ReplicaProgress, stopsMin: number): ReplicaProgress | undefined {
     const { stops = [], unit } = one
     const given = stops.filter((stop) => this.#hadChange(stop))
     const [first] = given
@@ -176,26 +176,26 @@ class Places {
     }
   }
 
-  /** A unit that a change stops at once never says that it got it. */
-  #hadChange({ at = Infinity, unit }: Standing): boolean {
+  /** A replica that a change stops at once never says that it got it. */
+  #hadChange({ at = Infinity, unit }: ReplicaProgress): boolean {
     return at <= Math.max(unit.revision, this.#history.revisionAt(unit.heardAt))
   }
 
-  #hasLostChange(one: Standing): boolean {
+  #hasLostChange(one: ReplicaProgress): boolean {
     return stopsOf(one).some((stop) => this.#hadChange(stop))
   }
 
-  #wasHealthy({ at = 0, unit }: Standing, bakeMs: number): boolean {
+  #wasHealthy({ at = 0, unit }: ReplicaProgress, bakeMs: number): boolean {
     const { problem, revision, heardAt, revisionSince } = unit
     if (at < this.#begunAt) return true
     return problem === undefined && revision >= at && heardAt - revisionSince >= bakeMs
   }
 
-  #isOfStage({ unit }: Standing): boolean {
+  #isOfStage({ unit }: ReplicaProgress): boolean {
     return this.#history.revisionAt(unit.heardAt) >= this.#begunAt
   }
 
-  #wasSteady(one: Standing): boolean {
+  #wasSteady(one: ReplicaProgress): boolean {
     if (one.state === 'left' && !this.#isOfStage(one)) return false
     return this.#history.revisionAt((one.stops?.[0] ?? one).unit.startedAt) < this.#begunAt
   }

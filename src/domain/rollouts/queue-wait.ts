@@ -1,4 +1,4 @@
-/** Says why healthy units do not take a change or a rollback that has reached them, and when a rollback has harmed. */
+/** Says why healthy replicas do not take a change or a rollback that has reached them, and when a rollback has harmed. */
 import { appliedByDefault } from '../../core/approval/index.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
@@ -7,7 +7,7 @@ import { isFailing, troubleOf } from './accidents.js'
 import { isAwaitingTurn, serviceOf } from './known-unit.js'
 import { progressOf } from './progress.js'
 import type { Reach } from './reach.js'
-import type { Standing } from './standing.js'
+import type { ReplicaProgress } from './standing.js'
 
 const undoText = ({ change }: Reach): string =>
   `If the old values have stopped working, bring the change back: countersign rollback ${shortId(change.delivery.changeId)} --undo`
@@ -34,22 +34,23 @@ function stoppedTexts(reach: Reach, isInVain: boolean): readonly string[] {
 
 export function* explainQueues(
   reach: Reach,
-  readers: readonly Standing[],
+  readers: readonly ReplicaProgress[],
   applied: number = appliedByDefault,
 ): Steps<readonly string[]> {
   const { rolledBackAt } = reach.change
-  const isQueued = ({ state, unit, at = 0 }: Standing): boolean =>
+  const isQueued = ({ state, unit, at = 0 }: ReplicaProgress): boolean =>
     (state === 'pending' || state === 'failing') && isAwaitingTurn(unit, rolledBackAt ?? at)
   const isRollback = rolledBackAt !== undefined && reach.change.isEnd !== true
-  const isOfNote = (one: Standing): boolean => isQueued(one) || (isRollback && isFailing(one.unit))
+  const isOfNote = (one: ReplicaProgress): boolean =>
+    isQueued(one) || (isRollback && isFailing(one.unit))
   if ((yield* filterInSteps(readers, isOfNote)).length === 0) return []
   for (const service of (yield* groupInSteps(readers, ({ unit }) => serviceOf(unit))).values()) {
     const queued = service.filter(isQueued)
     if (!service.some(isOfNote)) continue
     const { isStopped, isInVain, harmed } = yield* progressOf(reach, service, applied)
     if (isStopped && queued.length > 0) return stoppedTexts(reach, isInVain)
-    // A unit that the rollback has cured, or that has started since, was not healthy with the change.
-    const wasHealthy = ({ unit }: Standing): boolean =>
+    // A replica that the rollback has cured, or that has started since, was not healthy with the change.
+    const wasHealthy = ({ unit }: ReplicaProgress): boolean =>
       troubleOf(unit)?.hasTakenChange === true && (unit.cure?.revision ?? 0) < (rolledBackAt ?? 0)
     if (isStopped && harmed.some(wasHealthy))
       return ['A replica that was healthy has failed with the old values.', undoText(reach)]

@@ -1,6 +1,6 @@
 /**
  * Says whose turn it is to take new values (docs/reference/rollout-rules.md#rolling-restarts). Every node derives the same order from the
- * reports, so the units need no lock, and the nodes no leader.
+ * reports, so the replicas need no lock, and the nodes no leader.
  */
 import { unwrittenEnd, type Revision } from '../../core/approval/index.js'
 import { eachInSteps, filterInSteps, sortInSteps } from '../../base/lists-in-steps.js'
@@ -8,91 +8,95 @@ import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
 import { isDown, troubleOf } from './accidents.js'
 import { isTakingTurn } from './known-unit.js'
-import { progressOf, type Progress } from './progress.js'
+import { progressOf, type ChangeProgress } from './progress.js'
 import type { Reach } from './reach.js'
-import { standingsOf, type Standing } from './standing.js'
-import type { KnownUnit, Turn } from './types.js'
+import { progressOfReplicas, type ReplicaProgress } from './standing.js'
+import type { KnownReplica, Turn } from './types.js'
 
-/** A unit that takes turns has said so by then. Others then hold nobody up. */
+/** A replica that takes turns has said so by then. Others then hold nobody up. */
 export const announcedMs = 5000
-/** Healthy units wait this long to see whether a rollback helps the failing ones. */
+/** Healthy replicas wait this long to see whether a rollback helps the failing ones. */
 const unconfirmedMsMax = 60_000
-/** A unit waits this much longer for each unit before it, so that a long queue asks not much more than a short one. */
-const askAgainMsPerUnit = 4
+/** A replica waits this much longer for each replica before it, so that a long queue asks not much more than a short one. */
+const askAgainMsPerReplica = 4
 
 export interface QueuedChange {
   readonly reach: Reach
-  /** The percentage of the units with it that must be healthy. */
+  /** The percentage of the replicas with it that must be healthy. */
   readonly applied: number
 }
 
-interface Lacked extends Progress, QueuedChange {
-  /** The later changes with which the harmed units have recovered. Without those, it would harm the next one too. */
+interface Lacked extends ChangeProgress, QueuedChange {
+  /** The later changes with which the harmed replicas have recovered. Without those, it would harm the next one too. */
   readonly fixes: readonly Reach[]
 }
 
-type Stop = Progress & QueuedChange
+type Stop = ChangeProgress & QueuedChange
 
 interface Place {
-  readonly unit: KnownUnit
+  readonly unit: KnownReplica
   readonly lacks: Lacked[]
   isStopped: boolean
-  /** True while the units that stopped with something that it lacks use up the budget. */
+  /** True while the replicas that stopped with something that it lacks use up the budget. */
   isBlocked: boolean
-  /** The units before it, and those of them that have said that they wait. */
+  /** The replicas before it, and those of them that have said that they wait. */
   ahead: number
   aheadWaiting: number
   /** The same with those that cannot go. */
   position: number
 }
 
-/** One queue serves all changes, because a unit takes all that it lacks at once. */
+/** One queue serves all changes, because a replica takes all that it lacks at once. */
 export interface Queue {
   readonly places: ReadonlyMap<string, Readonly<Place>>
-  /** The units that have had their turn, and no verdict yet. */
+  /** The replicas that have had their turn, and no verdict yet. */
   readonly busy: ReadonlySet<string>
-  /** The queues of the changes that stopped units offer to take alone. */
+  /** The queues of the changes that stopped replicas offer to take alone. */
   readonly passing?: ReadonlyMap<Lacked, Queue>
-  /** The stopped unit that may next give up a temporary value whose end wrote nothing. */
+  /** The stopped replica that may next give up a temporary value whose end wrote nothing. */
   readonly ending?: string | undefined
 }
 
-export const queueKeyOf = ({ person, unit }: Pick<KnownUnit, 'person' | 'unit'>): string =>
+export const queueKeyOf = ({ person, unit }: Pick<KnownReplica, 'person' | 'unit'>): string =>
   `${person} ${unit}`
 
 /** `units` are those of one service. */
 export function* queueOf(
-  units: readonly KnownUnit[],
+  replicas: readonly KnownReplica[],
   changes: readonly QueuedChange[],
 ): Steps<Queue> {
-  const { stops, ...queue } = yield* lineUp(units, changes, (unit) => unit.turn !== undefined)
+  const { stops, ...queue } = yield* lineUp(
+    replicas,
+    changes,
+    (replica) => replica.turn !== undefined,
+  )
   const offered = new Set<Lacked>()
   yield* eachInSteps([...queue.places.values()], ({ unit, lacks, isStopped }) => {
     for (const one of isStopped ? lacks : []) {
-      // What has needed a fix would harm the next unit that takes it alone.
+      // What has needed a fix would harm the next replica that takes it alone.
       if (offers(unit, one) && one.fixes.length === 0) offered.add(one)
     }
   })
   const passing = new Map<Lacked, Queue>()
   for (const one of offered) {
     const explained = harmedByOthers(one, stops)
-    const others: KnownUnit[] = []
-    yield* eachInSteps(units, (unit) => {
-      const isExplained = explained.has(queueKeyOf(unit))
-      if (offers(unit, one) && (isExplained || !isDown(unit))) {
+    const others: KnownReplica[] = []
+    yield* eachInSteps(replicas, (replica) => {
+      const isExplained = explained.has(queueKeyOf(replica))
+      if (offers(replica, one) && (isExplained || !isDown(replica))) {
         // Any problem of it is with another change, so it needs a place here.
-        const { problem: _problem, trouble: _trouble, ...waiting } = unit
+        const { problem: _problem, trouble: _trouble, ...waiting } = replica
         others.push(waiting)
-      } else if (!isExplained) others.push(unit)
+      } else if (!isExplained) others.push(replica)
     })
-    passing.set(one, yield* lineUp(others, [one], (unit) => offers(unit, one)))
+    passing.set(one, yield* lineUp(others, [one], (replica) => offers(replica, one)))
   }
-  return { ...queue, passing, ending: yield* nextToEnd(units, queue) }
+  return { ...queue, passing, ending: yield* nextToEnd(replicas, queue) }
 }
 
-/** No report shows who has taken such an end, so it goes one by one, and stops at the first unit that it harms. */
+/** No report shows who has taken such an end, so it goes one by one, and stops at the first replica that it harms. */
 function* nextToEnd(
-  units: readonly KnownUnit[],
+  replicas: readonly KnownReplica[],
   { places, busy }: Queue,
 ): Steps<string | undefined> {
   const [next] = yield* sortInSteps(
@@ -103,22 +107,22 @@ function* nextToEnd(
     longestBehindFirst,
   )
   if (next === undefined || busy.size > 0) return undefined
-  const harmed = yield* filterInSteps(units, (unit) => {
-    const { state, alone } = troubleOf(unit)?.turn ?? {}
+  const harmed = yield* filterInSteps(replicas, (replica) => {
+    const { state, alone } = troubleOf(replica)?.turn ?? {}
     return state === 'taking' && alone?.includes(unwrittenEnd) === true
   })
   return harmed.length === 0 ? queueKeyOf(next.unit) : undefined
 }
 
-const dueOf = (unit: KnownUnit, { reach }: QueuedChange): Revision =>
-  reach.change.rolledBackAt ?? reach.deliveredAt(unit) ?? 0
+const dueOf = (replica: KnownReplica, { reach }: QueuedChange): Revision =>
+  reach.change.rolledBackAt ?? reach.deliveredAt(replica) ?? 0
 
-const offers = (unit: KnownUnit, change: QueuedChange): boolean =>
-  unit.turn?.alone?.includes(dueOf(unit, change)) === true
+const offers = (replica: KnownReplica, change: QueuedChange): boolean =>
+  replica.turn?.alone?.includes(dueOf(replica, change)) === true
 
 /**
- * Returns the units whose failure says nothing against an emergency or a choice, because they also have another stopped
- * change. A rollback gets no such benefit of the doubt, since it would cost one more unit that nobody has chosen to risk.
+ * Returns the replicas whose failure says nothing against an emergency or a choice, because they also have another stopped
+ * change. A rollback gets no such benefit of the doubt, since it would cost one more replica that nobody has chosen to risk.
  */
 function harmedByOthers(change: Lacked, stops: readonly Stop[]): ReadonlySet<string> {
   const { reach } = change
@@ -139,25 +143,25 @@ function harmedByOthers(change: Lacked, stops: readonly Stop[]): ReadonlySet<str
 }
 
 function* lineUp(
-  units: readonly KnownUnit[],
+  replicas: readonly KnownReplica[],
   changes: readonly QueuedChange[],
-  isQueued: (unit: KnownUnit) => boolean,
+  isQueued: (replica: KnownReplica) => boolean,
 ): Steps<Queue & { readonly stops: readonly Stop[] }> {
   const running = yield* filterInSteps(
-    units,
-    (unit) =>
-      unit.presence !== 'left' &&
-      unit.revision > 0 &&
-      (!isDown(unit) || unit.problem?.kind === 'died' || unit.turn?.state === 'waiting'),
+    replicas,
+    (replica) =>
+      replica.presence !== 'left' &&
+      replica.revision > 0 &&
+      (!isDown(replica) || replica.problem?.kind === 'died' || replica.turn?.state === 'waiting'),
   )
   const oldest = running.reduce((least, { revision }) => Math.min(least, revision), Infinity)
   const busy = new Set<string>()
-  yield* eachInSteps(running, (unit) => isTakingTurn(unit) && busy.add(queueKeyOf(unit)))
+  yield* eachInSteps(running, (replica) => isTakingTurn(replica) && busy.add(queueKeyOf(replica)))
   const places = new Map<string, Place>()
   const stops: Stop[] = []
   for (const { reach, applied } of changes) {
     if (!reach.mayDeliverAfter(oldest)) continue
-    const progress = yield* progressOf(reach, yield* standingsOf(reach, units), applied)
+    const progress = yield* progressOf(reach, yield* progressOfReplicas(reach, replicas), applied)
     if (progress.isStopped) stops.push({ ...progress, reach, applied })
     if (progress.lacking.length === 0) continue
     const lacked = { ...progress, reach, applied, fixes: fixesOf(reach, progress, changes) }
@@ -210,7 +214,7 @@ const overwrites = (later: Reach, earlier: Reach): boolean =>
 
 function fixesOf(
   reach: Reach,
-  { recovered: [one] }: Progress,
+  { recovered: [one] }: ChangeProgress,
   changes: readonly QueuedChange[],
 ): readonly Reach[] {
   if (one?.unit.cure === undefined) return []
@@ -229,14 +233,14 @@ function fixesOf(
 }
 
 /**
- * True if a later change of the same paths has reached this unit, and no harmed one is still to try it. It may be the
- * fix, or the harmed unit may be broken, so one more unit tries.
+ * True if a later change of the same paths has reached this replica, and no harmed one is still to try it. It may be the
+ * fix, or the harmed replica may be broken, so one more replica tries.
  */
 function isSuperseded({ reach, harmed, undecided }: Lacked, lacks: readonly Lacked[]): boolean {
-  // Any change may seem to overwrite a restore, and each lost one that is proposed again would cost a unit.
+  // Any change may seem to overwrite a restore, and each lost one that is proposed again would cost a replica.
   if (reach.change.isRestore === true) return false
   return lacks.some(({ reach: later }) => {
-    const isTrying = ({ state, unit }: Standing): boolean =>
+    const isTrying = ({ state, unit }: ReplicaProgress): boolean =>
       state !== 'silent' && state !== 'left' && unit.revision < (later.deliveredAt(unit) ?? 0)
     return overwrites(later, reach) && !harmed.some(isTrying) && !undecided.some(isTrying)
   })
@@ -249,7 +253,7 @@ export function turnAt(
 ): Turn {
   const place = places.get(key)
   if (place === undefined) return { state: 'free', askAgainMs: 0 }
-  const paceMs = askAgainMsPerUnit * (place.isStopped ? places.size : place.ahead)
+  const paceMs = askAgainMsPerReplica * (place.isStopped ? places.size : place.ahead)
   if (place.isStopped) {
     const mayPass = (one: Lacked): boolean => {
       const queue = passing?.get(one)
@@ -266,7 +270,7 @@ export function turnAt(
   const others = busy.size - (busy.has(key) ? 1 : 0)
   const ahead = others + (waitedMs < announcedMs ? place.ahead : place.aheadWaiting)
   const { problem, isSettling = false, follows } = place.unit
-  // A unit that has crashed with a change does not know that at its next start.
+  // A replica that has crashed with a change does not know that at its next start.
   const mayHaveCrashed =
     isSettling && place.lacks.some(({ reach }) => reach.change.rolledBackAt !== undefined)
   const mayGo =
@@ -275,7 +279,7 @@ export function turnAt(
       ({ budget, isUnconfirmed }) =>
         ahead < budget && (!isUnconfirmed || mayHaveCrashed || waitedMs >= unconfirmedMsMax),
     )
-  // Only the failure of its own last run shows that. A deployment also starts units soon after another has failed.
+  // Only the failure of its own last run shows that. A deployment also starts replicas soon after another has failed.
   const isUrgent = problem?.kind === 'failing' || (mayHaveCrashed && follows !== undefined)
   return mayGo || isUrgent
     ? { state: 'go', askAgainMs: 0 }

@@ -1,4 +1,4 @@
-/** Says which units a change concerns, and when it was delivered to each. */
+/** Says which replicas a change concerns, and when it was delivered to each. */
 import {
   deliveredAt,
   rolloutPosition,
@@ -13,22 +13,22 @@ import {
 import { maxOf } from '../../base/lists.js'
 import type { Steps } from '../../base/steps.js'
 import { areSameLabels } from './known-unit.js'
-import type { KnownUnit } from './types.js'
+import type { KnownReplica } from './types.js'
 
-export interface DeliveredChange {
+export interface ReachedDelivery {
   readonly delivery: Delivery
   readonly paths: readonly Path[]
   /** The revision at which each of these paths was written again. Later stages do not deliver it. */
   readonly overwritten?: Readonly<Record<Path, Revision>> | undefined
-  /** True if a unit that it has not reached has no value at one of these paths. */
+  /** True if a replica that it has not reached has no value at one of these paths. */
   readonly addsValues?: boolean | undefined
   /** The log index of its rollback. */
   readonly rolledBackAt?: Revision | undefined
-  /** The paths that it wrote, if those may be fewer. A unit that reads none of them hears nothing of it. */
+  /** The paths that it wrote, if those may be fewer. A replica that reads none of them hears nothing of it. */
   readonly restored?: readonly Path[] | undefined
   /** True if that was the planned end of a temporary change. */
   readonly isEnd?: boolean | undefined
-  /** True if the nodes rolled it back because of the reports of units. */
+  /** True if the nodes rolled it back because of the reports of replicas. */
   readonly isByReports?: boolean | undefined
   /** True if it stands for a restore of the cluster. No node knows what that has changed, so `paths` has all that is read. */
   readonly isRestore?: boolean | undefined
@@ -41,20 +41,20 @@ interface Remembered {
 
 /** One step hashes this many names, in a few milliseconds. */
 const hashesInStep = 500
-/** Units whose names are hashed already take about as long. */
-const unitsInStep = 1024
-/** Beyond twice the units and this many, the remembered names are mostly of units that are gone. */
+/** Replicas whose names are hashed already take about as long. */
+const replicasInStep = 1024
+/** Beyond twice the replicas and this many, the remembered names are mostly of replicas that are gone. */
 const spareNames = 1000
 
 /** Remembers its answers, since each takes a hash. A new stage or selection needs a new `Reach`. */
 export class Reach {
-  readonly change: DeliveredChange
+  readonly change: ReachedDelivery
   readonly #prefixes = new Set<string>()
   readonly #delivered = new Map<string, Remembered>()
   readonly #positions = new Map<string, number>()
   #hashed = 0
 
-  constructor(change: DeliveredChange) {
+  constructor(change: ReachedDelivery) {
     this.change = change
     for (const path of change.paths) {
       this.#prefixes.add(path)
@@ -65,7 +65,7 @@ export class Reach {
   }
 
   /** True if this object's answers hold for that state of the same change. */
-  isCurrent({ delivery, rolledBackAt }: DeliveredChange): boolean {
+  isCurrent({ delivery, rolledBackAt }: ReachedDelivery): boolean {
     const own = this.change
     return (
       own.rolledBackAt === rolledBackAt &&
@@ -80,11 +80,11 @@ export class Reach {
     return moves.length < (stages?.length ?? 1)
   }
 
-  isReadBy({ reads }: Pick<KnownUnit, 'reads'>): boolean {
+  isReadBy({ reads }: Pick<KnownReplica, 'reads'>): boolean {
     return reads.some((prefix) => this.#prefixes.has(prefix))
   }
 
-  /** False if no unit got anything from this change or its rollback after that revision. It takes no hash. */
+  /** False if no replica got anything from this change or its rollback after that revision. It takes no hash. */
   mayDeliverAfter(revision: Revision): boolean {
     return lastStepOf(this.change) > revision
   }
@@ -101,8 +101,8 @@ export class Reach {
     return at
   }
 
-  /** Returns the revision that a unit reached at `at` must report. It hears nothing of a stage whose paths are overwritten. */
-  dueAt({ reads }: Pick<KnownUnit, 'reads'>, at: Revision): Revision {
+  /** Returns the revision that a replica reached at `at` must report. It hears nothing of a stage whose paths are overwritten. */
+  dueAt({ reads }: Pick<KnownReplica, 'reads'>, at: Revision): Revision {
     const { paths, overwritten, rolledBackAt, restored } = this.change
     const isRead = (path: Path): boolean =>
       reads.some((read) => (read.endsWith('/') ? path.startsWith(read) : path === read))
@@ -119,36 +119,36 @@ export class Reach {
     return Math.max(latestOf(moves), latestOf(selections))
   }
 
-  positionOf(unit: string): number {
-    const known = this.#positions.get(unit)
+  positionOf(replica: string): number {
+    const known = this.#positions.get(replica)
     if (known !== undefined) return known
-    const position = rolloutPosition(seedOf(this.change.delivery), unit)
-    this.#positions.set(unit, position)
+    const position = rolloutPosition(seedOf(this.change.delivery), replica)
+    this.#positions.set(replica, position)
     this.#hashed += 1
     return position
   }
 
-  /** Maps the units, and ends a step after many of them, or when enough names have been hashed. */
-  *map<Unit, Result>(units: readonly Unit[], map: (unit: Unit) => Result): Steps<Result[]> {
+  /** Maps the replicas, and ends a step after many of them, or when enough names have been hashed. */
+  *map<Unit, Result>(replicas: readonly Unit[], map: (replica: Unit) => Result): Steps<Result[]> {
     const results: Result[] = []
-    for (const unit of units) {
-      results.push(map(unit))
-      if (this.#hashed < hashesInStep && results.length % unitsInStep !== 0) continue
+    for (const replica of replicas) {
+      results.push(map(replica))
+      if (this.#hashed < hashesInStep && results.length % replicasInStep !== 0) continue
       this.#hashed = 0
       yield 0
     }
     return results
   }
 
-  /** Keeps the memory in proportion to the number of units, however often their names change. */
-  trim(units: number): void {
+  /** Keeps the memory in proportion to the number of replicas, however often their names change. */
+  trim(replicas: number): void {
     for (const names of [this.#delivered, this.#positions]) {
-      if (names.size > 2 * units + spareNames) names.clear()
+      if (names.size > 2 * replicas + spareNames) names.clear()
     }
   }
 }
 
-export function lastStepOf({ delivery, rolledBackAt }: Omit<DeliveredChange, 'paths'>): Revision {
+export function lastStepOf({ delivery, rolledBackAt }: Omit<ReachedDelivery, 'paths'>): Revision {
   const { moves, selections } = delivery
   return Math.max(rolledBackAt ?? 0, moves.at(-1)?.index ?? 0, selections?.at(-1)?.index ?? 0)
 }

@@ -1,11 +1,11 @@
-/** What a node or an edge knows of units, from verified reports. The time is passed in. */
+/** What a node or an edge knows of replicas, from verified reports. The time is passed in. */
 import {
   detailNames,
   textBytesOf,
   type Id,
   type Ms,
   type ReportBody,
-  type UnitReport,
+  type ReplicaReport,
 } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { eachInSteps } from '../../base/lists-in-steps.js'
@@ -16,25 +16,25 @@ import {
   standing,
   countProcesses,
   problemOf,
-  type Entry,
-  type Source,
+  type RegistryEntry,
+  type ReportSource,
   type StandsIn,
-  type Run,
+  type EntryRun,
 } from './entries.js'
 import * as limits from './limits.js'
-import { Listing } from './listing.js'
+import { ReplicaListing } from './listing.js'
 import { areSameLabels } from './known-unit.js'
 import { detailsOf, withProcesses } from './report-labels.js'
 import { Room } from './room.js'
-import { hasNeverRun, Service, serviceKeyOf } from './services.js'
-import type { KnownUnit } from './types.js'
+import { hasNeverRun, RolloutService, serviceKeyOf } from './services.js'
+import type { KnownReplica } from './types.js'
 
 /** The time without a report after which its sender counts as silent. */
 export const silenceMsOf = (everyMs: number): number => 3 * everyMs + 1000
 
-/** Long enough to hear every unit that reports at the usual interval. */
+/** Long enough to hear every replica that reports at the usual interval. */
 const warmUpMs = 5000
-/** A relay that has not repeated a unit for this long no longer has it. */
+/** A relay that has not repeated a replica for this long no longer has it. */
 const unrepeatedMs = 3 * limits.relayCycleMs + 5000
 /** Nodes that pass on reports are heard twice a second. In a longer gap reports may have been lost. */
 const peerGapMs = 2000
@@ -46,7 +46,7 @@ export interface RegistryOptions {
   readonly standsIn?: StandsIn
   readonly unitsPerSignerMax?: number
   readonly unitsMax?: number
-  /** Called with the key of a unit whose state has changed. */
+  /** Called with the key of a replica whose state has changed. */
   readonly changed?: (key: string) => void
 }
 
@@ -54,27 +54,28 @@ export interface RegistryOptions {
 export type HeardReport = Pick<ReportBody, 'person' | 'everyMs' | 'units' | 'relays'> &
   Partial<Pick<ReportBody, 'source' | 'at'>>
 
-/** `repeated`: the source's latest report again. `replayed`: an earlier one. `full`: some units found no room. */
+/** `repeated`: the source's latest report again. `replayed`: an earlier one. `full`: some replicas found no room. */
 export type Taken = 'taken' | 'repeated' | 'replayed' | 'untimely' | 'full'
 
-type Arrival = Pick<Entry, 'signer' | 'relay' | 'everyMs' | 'through'>
+type Arrival = Pick<RegistryEntry, 'signer' | 'relay' | 'everyMs' | 'through'>
 
-export class UnitRegistry {
+export class ReplicaRegistry {
   readonly #options: RegistryOptions
   readonly #standsIn: StandsIn
-  readonly #units = new Map<string, readonly Entry[]>()
-  readonly #services = new Map<string, Run['service']>()
-  readonly #sources = new Map<string, Source>()
+  readonly #replicas = new Map<string, readonly RegistryEntry[]>()
+  readonly #services = new Map<string, EntryRun['service']>()
+  readonly #sources = new Map<string, ReportSource>()
   readonly #peers = new Map<string, { readonly tick: number; readonly backTick: number }>()
   readonly #missedTicks = new Map<Id, number>()
   readonly #room: Readonly<Record<'units' | 'unreporting' | 'sources', Room>>
   #pausedMs = 0
-  #listing: Listing | null = null
+  #listing: ReplicaListing | null = null
   /** True if something was heard or has changed since the listing began. */
   #hasNews = false
 
   constructor(options: RegistryOptions) {
-    const { unitsPerSignerMax = limits.unitsPerSignerMax, unitsMax = limits.unitsMax } = options
+    const { unitsPerSignerMax = limits.replicasPerSignerMax, unitsMax = limits.replicasMax } =
+      options
     const room = (): Room => new Room(unitsPerSignerMax, unitsMax)
     this.#options = options
     this.#standsIn = options.standsIn ?? ((signer, _other, person) => signer === person)
@@ -90,13 +91,13 @@ export class UnitRegistry {
     const arrival = { signer, everyMs, through, relay: source?.isRelay === true ? source : null }
     this.#hasNews = true
     let taken: Taken = 'taken'
-    for (const unit of report.units) if (!this.#hear(unit, arrival, now)) taken = 'full'
-    // This is last, or a list in progress would show the units as heard now, but without this news.
+    for (const replica of report.units) if (!this.#hear(replica, arrival, now)) taken = 'full'
+    // This is last, or a list in progress would show the replicas as heard now, but without this news.
     if (source !== null) source.heardAt = now
     return taken
   }
 
-  /** Records that a node has passed on all it had. Until then, the silence of its units may be its own. */
+  /** Records that a node has passed on all it had. Until then, the silence of its replicas may be its own. */
   heardFrom(peer: string, now: Ms, missed: readonly Id[] = []): void {
     const tick = now - this.#pausedMs
     const before = this.#peers.get(peer)
@@ -105,7 +106,7 @@ export class UnitRegistry {
     for (const signer of missed) this.missed(signer, now)
   }
 
-  /** Records that reports of this signer were turned away. The silence of its units counts from then. */
+  /** Records that reports of this signer were turned away. The silence of its replicas counts from then. */
   missed(signer: Id, now: Ms): void {
     if (this.#room.units.holds(signer)) this.#missedTicks.set(signer, now - this.#pausedMs)
   }
@@ -118,9 +119,9 @@ export class UnitRegistry {
   /** Finds silence and death, and forgets. Call it a few times a second. */
   *advance(now: Ms): Steps<void> {
     const tick = now - this.#pausedMs
-    // This runs so often that a callback for each unit would double its time.
+    // This runs so often that a callback for each replica would double its time.
     let reviewed = 0
-    for (const [key, entries] of this.#units) {
+    for (const [key, entries] of this.#replicas) {
       for (const entry of entries) this.#review(key, entry, tick)
       if (++reviewed % reviewsPerStep === 0) yield 0
     }
@@ -134,16 +135,16 @@ export class UnitRegistry {
     })
   }
 
-  /** Returns the same array until something is heard or changes. A unit that has left is in it until it is replaced. */
-  *units(): Steps<readonly KnownUnit[]> {
+  /** Returns the same array until something is heard or changes. A replica that has left is in it until it is replaced. */
+  *units(): Steps<readonly KnownReplica[]> {
     const earlier = this.#listing
     // An outdated list is finished first, so that only one is being made, however many ask.
     const isOutdated = this.#hasNews
     if (earlier !== null && isOutdated) yield* earlier.units()
     if (this.#listing === null || (isOutdated && this.#listing === earlier)) {
       this.#hasNews = false
-      this.#listing = new Listing({
-        units: [...this.#units.values()],
+      this.#listing = new ReplicaListing({
+        units: [...this.#replicas.values()],
         vacancies: [...this.#services.values()].map((service) => service.vacancies()),
         hasUnreporting: this.#room.unreporting.used > 0,
         standsIn: this.#standsIn,
@@ -152,7 +153,7 @@ export class UnitRegistry {
     return yield* this.#listing.units()
   }
 
-  /** False while units may be missing because the registry has just started. No relay can prolong that by much. */
+  /** False while replicas may be missing because the registry has just started. No relay can prolong that by much. */
   isComplete(now: Ms): boolean {
     const listenedMs = now - this.#pausedMs - this.#options.startedAt
     if (listenedMs < warmUpMs) return false
@@ -165,17 +166,17 @@ export class UnitRegistry {
   }
 
   get size(): number {
-    return this.#units.size
+    return this.#replicas.size
   }
 
   keys(): IterableIterator<string> {
-    return this.#units.keys()
+    return this.#replicas.keys()
   }
 
   /** Returns the names in {@link units}, in a fraction of its time. */
   names(): ReadonlySet<string> {
     const names = new Set<string>()
-    for (const entries of this.#units.values()) {
+    for (const entries of this.#replicas.values()) {
       for (const { state, report } of standing(entries, this.#standsIn))
         if (state !== 'left') names.add(report.unit)
     }
@@ -185,9 +186,9 @@ export class UnitRegistry {
     return names
   }
 
-  /** Returns what a relay says of the unit; undefined if it does not know its state. */
-  reportOf(key: string, now: Ms): UnitReport | undefined {
-    const kept = standing(this.#units.get(key) ?? [], this.#standsIn)
+  /** Returns what a relay says of the replica; undefined if it does not know its state. */
+  reportOf(key: string, now: Ms): ReplicaReport | undefined {
+    const kept = standing(this.#replicas.get(key) ?? [], this.#standsIn)
     const entry = kept.find(({ state }) => state !== 'left') ?? kept[0]
     if (entry === undefined || entry.state === 'unknown') return undefined
     const { unit, reads, revision, person, problem } = knownOf(entry)
@@ -195,14 +196,14 @@ export class UnitRegistry {
     const left = entry.state === 'left' && { presence: entry.state }
     const report = withProcesses(
       { unit, reads, revision, person, ...said, ...left },
-      countProcesses(this.#units.get(key) ?? [], entry.signer),
+      countProcesses(this.#replicas.get(key) ?? [], entry.signer),
     )
     if (problem === undefined) return report
     const { since, ...rest } = problem
     return { ...report, problem: { ...rest, forMs: Math.max(0, Math.round(now - since)) } }
   }
 
-  #admit(report: HeardReport, now: Ms): Source | null | Taken {
+  #admit(report: HeardReport, now: Ms): ReportSource | null | Taken {
     const { person: signer, at, everyMs, relays } = report
     if (report.source === undefined || at === undefined) return null
     if (Math.abs(now - at) > limits.reportClockSkewMsMax) return 'untimely'
@@ -218,12 +219,12 @@ export class UnitRegistry {
     return source
   }
 
-  /** Returns false if there is no room for the unit. */
-  #hear(report: UnitReport, arrival: Arrival, now: Ms): boolean {
+  /** Returns false if there is no room for the replica. */
+  #hear(report: ReplicaReport, arrival: Arrival, now: Ms): boolean {
     const { signer, relay } = arrival
-    const key = unitKeyOf(report.person ?? signer, report)
+    const key = replicaKeyOf(report.person ?? signer, report)
     this.#willChange(key)
-    const known = this.#units
+    const known = this.#replicas
       .get(key)
       ?.find(
         (one) =>
@@ -234,9 +235,9 @@ export class UnitRegistry {
     const tick = now - this.#pausedMs
     const isSameRun = known !== undefined && (known.state !== 'left' || report.presence === 'left')
     const run = isSameRun ? known.run : this.#serviceOf({ signer, report }, tick).newRun()
-    const knownSince = this.#units.get(key)?.[0]?.knownSince ?? now
+    const knownSince = this.#replicas.get(key)?.[0]?.knownSince ?? now
     const entry = heard(known, report, { run, knownSince, ...arrival }, { now, tick })
-    // A relay passes new details on at once. They leave `changedAt` alone, which decides between the reports of a unit.
+    // A relay passes new details on at once. They leave `changedAt` alone, which decides between the reports of a replica.
     const isNews =
       known !== undefined &&
       (!areSameLabels(known.report.labels, report.labels) || known.news !== entry.news)
@@ -252,45 +253,45 @@ export class UnitRegistry {
     return true
   }
 
-  #serviceOf(entry: Pick<Entry, 'signer' | 'report'>, tick: number): Run['service'] {
+  #serviceOf(entry: Pick<RegistryEntry, 'signer' | 'report'>, tick: number): EntryRun['service'] {
     const key = serviceKeyOf(entry)
     const isOlderThanRegistry = tick - this.#options.startedAt < unrepeatedMs
-    return this.#services.get(key) ?? new Service({ key, isOlderThanRegistry })
+    return this.#services.get(key) ?? new RolloutService({ key, isOlderThanRegistry })
   }
 
-  #add(key: string, entry: Entry): boolean {
-    const own = (this.#units.get(key) ?? []).filter(({ signer }) => signer === entry.signer)
-    if (own.length >= limits.entriesPerUnitMax) {
+  #add(key: string, entry: RegistryEntry): boolean {
+    const own = (this.#replicas.get(key) ?? []).filter(({ signer }) => signer === entry.signer)
+    if (own.length >= limits.entriesPerReplicaMax) {
       const gone = own.find(({ state }) => state !== 'alive')
-      // The unit is known well enough from the others.
+      // The replica is known well enough from the others.
       if (gone === undefined) return true
       this.#remove(key, gone)
     }
     if (!this.#room[roomFor(entry)].take(entry.signer, entry.weight)) return false
-    this.#units.set(key, [...(this.#units.get(key) ?? []), entry])
+    this.#replicas.set(key, [...(this.#replicas.get(key) ?? []), entry])
     if (entry.relay !== null && roomFor(entry) === 'units') entry.relay.entries += 1
     const { service } = entry.run
     if (service.entries++ === 0) this.#services.set(service.key, service)
     return true
   }
 
-  #remove(key: string, entry: Entry): void {
+  #remove(key: string, entry: RegistryEntry): void {
     this.#willChange(key)
-    const others = (this.#units.get(key) ?? []).filter((one) => one !== entry)
-    if (others.length === 0) this.#units.delete(key)
-    else this.#units.set(key, others)
+    const others = (this.#replicas.get(key) ?? []).filter((one) => one !== entry)
+    if (others.length === 0) this.#replicas.delete(key)
+    else this.#replicas.set(key, others)
     this.#room[roomFor(entry)].release(entry.signer, entry.weight)
     if (entry.relay !== null && roomFor(entry) === 'units') entry.relay.entries -= 1
     if (--entry.run.service.entries === 0) this.#services.delete(entry.run.service.key)
   }
 
   #willChange(key: string): void {
-    const entries = this.#units.get(key)
+    const entries = this.#replicas.get(key)
     if (entries !== undefined) this.#listing?.preserve(entries)
     this.#hasNews = true
   }
 
-  #review(key: string, entry: Entry, tick: number): void {
+  #review(key: string, entry: RegistryEntry, tick: number): void {
     const { state, death, relay } = entry
     const next =
       relay === null ? this.#ownState(key, entry, tick) : relayedState(entry, relay, tick)
@@ -308,10 +309,10 @@ export class UnitRegistry {
     this.#options.changed?.(key)
   }
 
-  #ownState(key: string, entry: Entry, tick: number): Entry['state'] | 'forgotten' {
+  #ownState(key: string, entry: RegistryEntry, tick: number): RegistryEntry['state'] | 'forgotten' {
     const { everyMs, through, heardTick } = entry
     if (tick - heardTick <= 1.5 * everyMs) return entry.state
-    if (tick - heardTick > silenceMsOf(everyMs) + limits.unitForgottenAfterMs) return 'forgotten'
+    if (tick - heardTick > silenceMsOf(everyMs) + limits.replicaForgottenAfterMs) return 'forgotten'
     if (entry.state === 'left') return 'left'
     // Only the time counts in which a report would have arrived here.
     const peer = through === null ? { tick, backTick: heardTick } : this.#peers.get(through)
@@ -324,8 +325,8 @@ export class UnitRegistry {
   }
 
   /** A run has died if it is overdue and another began after it. Two processes that share a name are no crash loop. */
-  #passDeathOn(key: string, dead: Entry, tick: number): boolean {
-    const heir = this.#units
+  #passDeathOn(key: string, dead: RegistryEntry, tick: number): boolean {
+    const heir = this.#replicas
       .get(key)
       ?.findLast(
         (one) =>
@@ -348,36 +349,50 @@ export class UnitRegistry {
 }
 
 /** Two services on one host may share a key and a name. They differ in what they read. */
-function unitKeyOf(person: Id, { unit, reads, presence }: UnitReport): string {
+function replicaKeyOf(person: Id, { unit, reads, presence }: ReplicaReport): string {
   // What an unreporting reader reads is learned request by request.
   return `${person}\n${unit}\n${presence === 'unreporting' ? '' : reads.join(' ')}`
 }
 
-function stateOf({ presence, problem }: UnitReport, relay: Source | null): Entry['state'] {
+function stateOf(
+  { presence, problem }: ReplicaReport,
+  relay: ReportSource | null,
+): RegistryEntry['state'] {
   return presence ?? (relay !== null && problem?.kind === 'silent' ? 'silent' : 'alive')
 }
 
-function relayedState(entry: Entry, relay: Source, tick: number): Entry['state'] | 'forgotten' {
+function relayedState(
+  entry: RegistryEntry,
+  relay: ReportSource,
+  tick: number,
+): RegistryEntry['state'] | 'forgotten' {
   const quietMs = tick - relay.heardTick
   const state = stateOf(entry.report, relay)
   if (relay.heardTick - entry.heardTick > unrepeatedMs && entry.state !== 'unknown') {
     return 'forgotten'
   }
   if (quietMs <= silenceMsOf(relay.everyMs)) {
-    // A relay that is back repeats its units within a cycle. Until then they stay unknown.
-    return tick - entry.heardTick > limits.unitForgottenAfterMs ? 'forgotten' : entry.state
+    // A relay that is back repeats its replicas within a cycle. Until then they stay unknown.
+    return tick - entry.heardTick > limits.replicaForgottenAfterMs ? 'forgotten' : entry.state
   }
-  if (state === 'unreporting' || quietMs > limits.unitForgottenAfterMs) return 'forgotten'
+  if (state === 'unreporting' || quietMs > limits.replicaForgottenAfterMs) return 'forgotten'
   return state === 'alive' ? 'unknown' : state
 }
 
 /** Returns the entry as it is after this report. */
 function heard(
-  known: Entry | undefined,
-  report: UnitReport,
-  { signer, relay, everyMs, through, run, knownSince }: Arrival & Pick<Entry, 'run' | 'knownSince'>,
+  known: RegistryEntry | undefined,
+  report: ReplicaReport,
+  {
+    signer,
+    relay,
+    everyMs,
+    through,
+    run,
+    knownSince,
+  }: Arrival & Pick<RegistryEntry, 'run' | 'knownSince'>,
   { now, tick }: { readonly now: Ms; readonly tick: number },
-): Entry {
+): RegistryEntry {
   const state = stateOf(report, relay)
   const problem = problemAfter(known?.problem, report, now)
   const details = detailsOf(report)
@@ -416,10 +431,10 @@ function heard(
 
 /** Returns `before` itself if the problem is the same. */
 function problemAfter(
-  before: Entry['problem'],
-  { problem }: UnitReport,
+  before: RegistryEntry['problem'],
+  { problem }: ReplicaReport,
   now: Ms,
-): Entry['problem'] {
+): RegistryEntry['problem'] {
   if (problem === undefined) return undefined
   const { forMs = 0, ...rest } = problem
   const hasDiedAgain = before?.kind === 'died' && now - forMs > before.since + peerGapMs
@@ -429,5 +444,5 @@ function problemAfter(
   return before.why === rest.why ? before : withFields(rest, { since: before.since })
 }
 
-const roomFor = ({ state }: Entry): 'units' | 'unreporting' =>
+const roomFor = ({ state }: RegistryEntry): 'units' | 'unreporting' =>
   state === 'unreporting' ? state : 'units'

@@ -11,23 +11,23 @@ import {
   type ReportDetails,
   type ReportedAttempt,
   type ReportedTurn,
-  type UnitReport,
+  type ReplicaReport,
 } from '../../core/approval/index.js'
-import type { KnownUnit } from './types.js'
+import type { KnownReplica } from './types.js'
 
-export type Details = ReportDetails & Pick<KnownUnit, 'processes'>
+export type Details = ReportDetails & Pick<KnownReplica, 'processes'>
 
 const ownPrefix = 'countersign/'
 
 /** Returns the details of a report, whether it has them as fields or as labels. A field wins. */
-export function detailsOf(report: UnitReport): Details {
+export function detailsOf(report: ReplicaReport): Details {
   const fields = definedFields(report, detailNames)
   const own = report.labels?.filter(({ name }) => name.startsWith(ownPrefix)) ?? []
   return own.length === 0 ? fields : { ...detailsIn(own), ...fields }
 }
 
 /** Adds a relay's count of the processes under one name, unless the nodes would then refuse the report. */
-export function withProcesses(report: UnitReport, processes: number): UnitReport {
+export function withProcesses(report: ReplicaReport, processes: number): ReplicaReport {
   if (processes < 2) return report
   const label = { name: `${ownPrefix}processes`, value: String(processes) }
   const marked = { ...report, labels: [...(report.labels ?? []), label] }

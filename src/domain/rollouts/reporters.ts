@@ -10,27 +10,29 @@ import {
 } from '../../core/approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
-import type { KnownUnit } from './types.js'
+import type { KnownReplica } from './types.js'
 
-/** The keys on which a report depends: that of the unit's person, and that of the relay which signs for it. */
-export type Reporter = Pick<KnownUnit, 'signer' | 'person'>
+/** The keys on which a report depends: that of the replica's person, and that of the relay which signs for it. */
+export type KnownReporter = Pick<KnownReplica, 'signer' | 'person'>
 
-export interface Documents {
+export interface ReporterDocuments {
   get(
     path: Path,
     view: 'tree',
   ): { readonly content: { readonly kind: string; readonly value?: unknown } } | null | undefined
 }
 
-export function membersOf(documents: Documents, group: Id): readonly Id[] {
+export function membersOf(documents: ReporterDocuments, group: Id): readonly Id[] {
   const document = documents.get(`/sys/groups/${group}`, 'tree')?.content.value
   return (document as Group | undefined)?.members ?? []
 }
 
-/** Returns each reporter of these units once. Whether one counts is read from documents, which is too slow for every unit. */
-export function distinctReporters(units: readonly Reporter[]): Steps<readonly Reporter[]> {
+/** Returns each reporter of these replicas once. Whether one counts is read from documents, which is too slow for every replica. */
+export function distinctReporters(
+  replicas: readonly KnownReporter[],
+): Steps<readonly KnownReporter[]> {
   const seen = new Set<string>()
-  return filterInSteps(units, ({ signer, person }) => {
+  return filterInSteps(replicas, ({ signer, person }) => {
     const key = `${signer} ${person}`
     if (seen.has(key)) return false
     seen.add(key)
@@ -40,9 +42,9 @@ export function distinctReporters(units: readonly Reporter[]): Steps<readonly Re
 
 /** Returns a test for the reporters that count. Every rule must name the person in `from`, and a relay in `relays`. */
 export function countingReporters(
-  documents: Documents,
+  documents: ReporterDocuments,
   { from, relays = from.map(() => []) }: Pick<ReportTerms, 'from' | 'relays'>,
-): (reporter: Reporter) => boolean {
+): (reporter: KnownReporter) => boolean {
   const personOf = (id: Id): Person | undefined =>
     documents.get(`/sys/people/${id}`, 'tree')?.content.value as Person | undefined
   const isActive = (id: Id): boolean => personOf(id)?.status === 'active'

@@ -16,7 +16,7 @@ export class Room {
   take(signer: Id, weight: number): boolean {
     const own = (this.#usedBy.get(signer) ?? 0) + weight
     if (own > this.#perSignerMax) return false
-    if (own > limits.unitsReserved && this.used + weight > this.#max) return false
+    if (own > limits.replicasReserved && this.used + weight > this.#max) return false
     this.#usedBy.set(signer, own)
     this.used += weight
     return true

@@ -1,21 +1,21 @@
-/** Selects the units of a share stage. The share alone would select none of a few units, or too many. */
+/** Selects the replicas of a share stage. The share alone would select none of a few replicas, or too many. */
 import { limits, type Id, type Selection } from '../../core/approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
-import { firstOf, isLive, nameOf, namesOf, sharedNamesOf } from './candidates.js'
+import { firstOf, isLive, replicaName, namesOf, sharedNamesOf } from './candidates.js'
 import { namesForServices } from './coverage.js'
 import type { Reach } from './reach.js'
-import type { Standing } from './standing.js'
+import type { ReplicaProgress } from './standing.js'
 import { allOf, independentOf, isEvidence, isHeir, type Reporters } from './stage-evidence.js'
 
 const ppmPerPercent = 10_000
 
 /**
- * Returns the selection that holds `share` percent of the live units, and at least one more than have the change. The
- * cut never exceeds the share, so invented units cannot widen it. The names are those to add to the earlier ones. They
- * include an independent unit if the others depend on one key. Returns null if it would reach no further unit.
+ * Returns the selection that holds `share` percent of the live replicas, and at least one more than have the change. The
+ * cut never exceeds the share, so invented replicas cannot widen it. The names are those to add to the earlier ones. They
+ * include an independent replica if the others depend on one key. Returns null if it would reach no further replica.
  */
 export function* selectionOf(
   reach: Reach,
@@ -37,14 +37,14 @@ export function* selectionOf(
   const choice = { reach, reporters, share, placed }
   for (;;) {
     const selection = yield* selectionWith(standIns, choice)
-    const isSelected = ({ unit: { unit } }: Standing): boolean =>
+    const isSelected = ({ unit: { unit } }: ReplicaProgress): boolean =>
       selection !== null &&
       (selection.units.includes(unit) || reach.positionOf(unit) < selection.cutPpm)
-    const willHave = (one: Standing): boolean =>
+    const willHave = (one: ReplicaProgress): boolean =>
       isEvidence(one) || (isLive(one) && one.unit.problem === undefined && isSelected(one))
     const independent = yield* filterInSteps(
       yield* independentOf(reporters, willHave),
-      (one) => isLive(one) && !isSelected(one) && !shared.has(nameOf(one)),
+      (one) => isLive(one) && !isSelected(one) && !shared.has(replicaName(one)),
     )
     if (independent.length === 0) return selection && (yield* byNames(selection, choice))
     // It goes first, since a selection has room for few names.
@@ -52,20 +52,20 @@ export function* selectionOf(
   }
 }
 
-/** A lost place goes to the unit that has taken it, so the change reaches no further part of the fleet. */
+/** A lost place goes to the replica that has taken it, so the change reaches no further part of the fleet. */
 function* selectionOfHeirs(
   reach: Reach,
-  heirs: readonly Standing[],
+  heirs: readonly ReplicaProgress[],
   shared: ReadonlySet<string>,
 ): Steps<Selection | null> {
-  // A liar could otherwise call honest units the heirs of its own.
+  // A liar could otherwise call honest replicas the heirs of its own.
   const names = yield* filterInSteps(yield* namesOf(heirs), (name) => !shared.has(name))
   const units = names.sort(compareCodeUnits).slice(0, limits.unitsAddedMax)
   const { cutPpm = 0 } = reach.change.delivery.selections?.at(-1) ?? {}
   return units.length === 0 ? null : { cutPpm, units }
 }
 
-/** Names the units of the cut if they are few, because a cut also reaches some of those that start later. */
+/** Names the replicas of the cut if they are few, because a cut also reaches some of those that start later. */
 function* byNames(selection: Selection, { reach, placed }: Choice): Steps<Selection> {
   const { cutPpm = 0, units: before = [] } = reach.change.delivery.selections?.at(-1) ?? {}
   const added = yield* filterInSteps(
@@ -73,9 +73,9 @@ function* byNames(selection: Selection, { reach, placed }: Choice): Steps<Select
     ({ name, position }) =>
       position >= cutPpm && position < selection.cutPpm && !before.includes(name),
   )
-  const units = selection.units.concat(added.map(({ name }) => name))
-  if (units.length > roomForNames(reach)) return selection
-  return { cutPpm, units: units.sort(compareCodeUnits) }
+  const replicas = selection.units.concat(added.map(({ name }) => name))
+  if (replicas.length > roomForNames(reach)) return selection
+  return { cutPpm, units: replicas.sort(compareCodeUnits) }
 }
 
 /** Half of the names are kept for heirs. */
@@ -88,7 +88,7 @@ interface Choice {
   readonly reach: Reach
   readonly reporters: Reporters
   readonly share: number
-  /** The names of the live units, with their positions. */
+  /** The names of the live replicas, with their positions. */
   readonly placed: readonly { readonly name: string; readonly position: number }[]
 }
 
@@ -112,18 +112,18 @@ function* selectionWith(
   const candidates = yield* candidatesOf(reach, allOf(reporters), share)
   const gains =
     standIns.length > 0 ||
-    (yield* filterInSteps(candidates, (one) => isBelowCut(nameOf(one)))).length > 0
+    (yield* filterInSteps(candidates, (one) => isBelowCut(replicaName(one)))).length > 0
   const added = gains ? standIns : yield* firstOf(reach, candidates)
   if (!gains && added.length === 0) return null
-  const units = added.filter((name) => !isBelowCut(name)).slice(0, limits.unitsAddedMax)
-  return { cutPpm, units: units.sort(compareCodeUnits) }
+  const replicas = added.filter((name) => !isBelowCut(name)).slice(0, limits.unitsAddedMax)
+  return { cutPpm, units: replicas.sort(compareCodeUnits) }
 }
 
 /**
- * True if the stage has a unit, and has been selected twice. A liar could otherwise have one honest unit after another
+ * True if the stage has a replica, and has been selected twice. A liar could otherwise have one honest replica after another
  * selected, by appearing under their names.
  */
-function isOftenSelected(reach: Reach, live: readonly Standing[], share: number): boolean {
+function isOftenSelected(reach: Reach, live: readonly ReplicaProgress[], share: number): boolean {
   const begunAt = begunAtOf(reach, share)
   const { selections = [] } = reach.change.delivery
   if (selections.filter(({ index }) => index >= begunAt).length < 2) return false
@@ -138,7 +138,7 @@ function begunAtOf({ change: { delivery } }: Reach, share: number): number {
 }
 
 /**
- * Names one unit of each reporter that has less than its share. Signers take turns, so that one who speaks for many
+ * Names one replica of each reporter that has less than its share. Signers take turns, so that one who speaks for many
  * persons cannot use up the names.
  */
 function* standInsOf(reach: Reach, reporters: Reporters, share: number): Steps<readonly string[]> {
@@ -162,14 +162,14 @@ function* standInsOf(reach: Reach, reporters: Reporters, share: number): Steps<r
 }
 
 /**
- * Returns the units of which the stage may name one. It names no second one while it has a unit that can show
- * something. A unit with a problem can show little, but if all have one, the change may be their fix.
+ * Returns the replicas of which the stage may name one. It names no second one while it has a replica that can show
+ * something. A replica with a problem can show little, but if all have one, the change may be their fix.
  */
 function* candidatesOf(
   reach: Reach,
-  own: readonly Standing[],
+  own: readonly ReplicaProgress[],
   share: number,
-): Steps<readonly Standing[]> {
+): Steps<readonly ReplicaProgress[]> {
   const begunAt = begunAtOf(reach, share)
   const ofStage = own.filter(({ at }) => at !== undefined && at >= begunAt)
   if (ofStage.some(isEvidence)) return []

@@ -1,21 +1,21 @@
 /**
- * What outlasts a run of a unit. A *service* is the units that one reporter has for the same prefixes. A supervisor may
- * start a unit again under another name, so its failures and its stops are followed across the names of a service.
+ * What outlasts a run of a replica. A *service* is the replicas that one reporter has for the same prefixes. A supervisor may
+ * start a replica again under another name, so its failures and its stops are followed across the names of a service.
  */
 import type { Ms, Revision } from '../../core/approval/index.js'
 import { withFields } from '../../base/with-fields.js'
-import { knownOf, personOf, type Entry, type Run } from './entries.js'
-import type { KnownUnit, Problem, Trouble } from './types.js'
+import { knownOf, personOf, type RegistryEntry, type EntryRun } from './entries.js'
+import type { KnownReplica, RolloutProblem, RolloutTrouble } from './types.js'
 
-/** A unit has run its values well once it has been healthy with them for this long. */
+/** A replica has run its values well once it has been healthy with them for this long. */
 export const provenMs = 10_000
-/** Supervisors wait up to five minutes before they start a failed unit again. */
+/** Supervisors wait up to five minutes before they start a failed replica again. */
 const backOffMsMax = 6 * 60 * 1000
-/** A new name takes the place of a unit that has left within this time. */
+/** A new name takes the place of a replica that has left within this time. */
 const replacedWithinMs = 30_000
 /** A run that is stopped after this time is no part of a loop of restarts. */
 const briefMsMax = 2 * 60 * 1000
-/** A unit that is still unwell this long after it took other values has failed with those too. */
+/** A replica that is still unwell this long after it took other values has failed with those too. */
 const patienceMs = 15_000
 /** The time to a first failure says little, since its cause may have come at any moment. */
 const lifeMsMax = { first: 20_000, again: 60_000 }
@@ -23,42 +23,42 @@ const lifeMsMax = { first: 20_000, again: 60_000 }
 const rememberedMax = 64
 /** Blame needs the first stops of a loop, and a recovery needs the last. */
 const stopsKept = { first: 6, last: 2 }
-/** Each unit may be a service of its own, and all services are asked in one step. */
-const noVacancies: readonly KnownUnit[] = []
+/** Each replica may be a service of its own, and all services are asked in one step. */
+const noVacancies: readonly KnownReplica[] = []
 
 /** Returns how long a run must last to show that a trouble is over. */
-export const settleMsOf = ({ lifeMs }: Trouble): number => 1.5 * lifeMs + 2000
+export const settleMsOf = ({ lifeMs }: RolloutTrouble): number => 1.5 * lifeMs + 2000
 
-/** Returns the revision with which the trouble began. A unit that dies in its turn has not reported that one yet. */
-export const triedRevisionOf = ({ first, turn }: Trouble): Revision =>
+/** Returns the revision with which the trouble began. A replica that dies in its turn has not reported that one yet. */
+export const triedRevisionOf = ({ first, turn }: RolloutTrouble): Revision =>
   Math.max(first.revision, turn?.state === 'taking' ? turn.revision : 0)
 
 /** Returns the longest run that continues these stops. */
-export function briefMsAfter(stops: readonly KnownUnit[]): number {
+export function briefMsAfter(stops: readonly KnownReplica[]): number {
   const last = stops.at(-1)
   if (last === undefined || stops.length === 1) return briefMsMax
   return Math.min(briefMsMax, 2 * (last.heardAt - last.startedAt) + patienceMs)
 }
 
-/** A unit that refuses its very first values has started no program, so its end is no crash. */
-export const hasNeverRun = ({ report }: Entry): boolean =>
+/** A replica that refuses its very first values has started no program, so its end is no crash. */
+export const hasNeverRun = ({ report }: RegistryEntry): boolean =>
   report.revision === 0 && report.problem?.kind === 'refused'
 
-export const serviceKeyOf = (entry: Pick<Entry, 'signer' | 'report'>): string =>
+export const serviceKeyOf = (entry: Pick<RegistryEntry, 'signer' | 'report'>): string =>
   `${entry.signer} ${personOf(entry)} ${entry.report.reads.join(' ')}`
 
-export class Service {
+export class RolloutService {
   readonly key: string
   /** The registry's entries of this service. It is forgotten with the last one. */
   entries = 0
-  /** The units that have left, by name. They are kept for long, or a stage would go on to its next victim. */
-  readonly #left = new Map<string, KnownUnit>()
+  /** The replicas that have left, by name. They are kept for long, or a stage would go on to its next victim. */
+  readonly #left = new Map<string, KnownReplica>()
   /** The names of those whose place a new name may still take. */
   readonly #vacant = new Set<string>()
-  /** When any unit first ran each revision. */
+  /** When any replica first ran each revision. */
   readonly #ran: { readonly revision: Revision; readonly at: Ms }[] = []
   readonly #isOlderThanRegistry: boolean
-  #latestTrouble: Trouble | undefined
+  #latestTrouble: RolloutTrouble | undefined
   #provenRevision = 0
 
   constructor({
@@ -72,19 +72,19 @@ export class Service {
     this.#isOlderThanRegistry = isOlderThanRegistry
   }
 
-  newRun(): Run {
+  newRun(): EntryRun {
     const healthy = { trouble: undefined, follows: undefined, cure: undefined, wellMs: 0 }
     return { service: this, stops: [], hasTakenChange: false, ...healthy }
   }
 
-  /** Returns the units that have left, and whose place nobody has taken. */
-  vacancies(): readonly KnownUnit[] {
+  /** Returns the replicas that have left, and whose place nobody has taken. */
+  vacancies(): readonly KnownReplica[] {
     if (this.#left.size === 0) return noVacancies
     return [...this.#left.values()].filter(({ isReplaced }) => isReplaced !== true)
   }
 
   /** `before` is the entry as it was before this report. */
-  heard(entry: Entry, before: Entry | undefined): void {
+  heard(entry: RegistryEntry, before: RegistryEntry | undefined): void {
     const { state, report, run } = entry
     const isNew = before === undefined || before.state === 'left'
     if (state === 'left' && !isNew) this.#leave(entry)
@@ -105,9 +105,9 @@ export class Service {
   }
 
   /** Records a failure. It continues an earlier trouble, unless this run has shown that to be over. */
-  failed(entry: Entry, problem: Problem): void {
+  failed(entry: RegistryEntry, problem: RolloutProblem): void {
     const { run } = entry
-    // A relay calls a unit well until it notices its silence.
+    // A relay calls a replica well until it notices its silence.
     const healthySince = run.hasTakenChange ? entry.aliveSince : entry.revisionSince
     run.wellMs = Math.min(run.wellMs, problem.since - healthySince)
     run.trouble =
@@ -122,7 +122,7 @@ export class Service {
   }
 
   /** Replicas fail one after another, and the successor of the first may have started before the last one fails. */
-  #joinsLatest({ first, isRepeated, healthyMs }: Trouble): boolean {
+  #joinsLatest({ first, isRepeated, healthyMs }: RolloutTrouble): boolean {
     const { revision, since = Infinity } = this.#latestTrouble?.first ?? {}
     const gapMs = first.since - since
     return (
@@ -134,7 +134,7 @@ export class Service {
     )
   }
 
-  #troubleOf(entry: Entry, problem: Problem): Trouble {
+  #troubleOf(entry: RegistryEntry, problem: RolloutProblem): RolloutTrouble {
     const earlier = this.#unsettledTroubleOf(entry)
     if (earlier === undefined) return this.#newTrouble(entry, problem)
     // One failure before a change is no loop, and must not excuse that change.
@@ -146,11 +146,11 @@ export class Service {
   }
 
   /** True if the run began after a failure, and has not yet lasted longer than the failed runs did. */
-  isSettling(entry: Entry): boolean {
+  isSettling(entry: RegistryEntry): boolean {
     return this.#unsettledTroubleOf(entry) !== undefined
   }
 
-  #unsettledTroubleOf({ run, aliveSince, everyMs }: Entry): Trouble | undefined {
+  #unsettledTroubleOf({ run, aliveSince, everyMs }: RegistryEntry): RolloutTrouble | undefined {
     const trouble = run.follows ?? this.#latestTrouble
     if (trouble === undefined || run.wellMs > settleMsOf(trouble)) return undefined
     // Silence is dated from the first missing report, and the next run may have begun before that.
@@ -159,13 +159,13 @@ export class Service {
     return isHeir || trouble === run.follows ? trouble : undefined
   }
 
-  #newTrouble(entry: Entry, first: Problem): Trouble {
+  #newTrouble(entry: RegistryEntry, first: RolloutProblem): RolloutTrouble {
     const { revision, since } = first
     const lifeMs = lifeOf(entry, first, lifeMsMax.first)
     const provenAt = since - 2 * lifeMs - patienceMs
     const wellRevision = this.#ran.findLast(({ at }) => at <= provenAt)?.revision ?? 0
     const reported = entry.details.turn
-    // A unit that fails while it waits takes the new values at once, and one report may tell of both.
+    // A replica that fails while it waits takes the new values at once, and one report may tell of both.
     const turn =
       first.kind === 'failing' && revision < (reported?.revision ?? 0) ? undefined : reported
     const isTaking = turn?.state === 'taking' || revision > entry.report.revision
@@ -188,7 +188,7 @@ export class Service {
     }
   }
 
-  #noteRevision({ report: { revision }, heardAt }: Entry): void {
+  #noteRevision({ report: { revision }, heardAt }: RegistryEntry): void {
     const ran = this.#ran
     if (revision <= (ran.at(-1)?.revision ?? 0)) return
     // What a node has not seen, or no longer remembers, has the benefit of the doubt.
@@ -198,7 +198,7 @@ export class Service {
       ran.splice(0, 2, { revision: ran[1]?.revision ?? 0, at: -Infinity })
   }
 
-  #noteHealth(entry: Entry, before: Entry | undefined): void {
+  #noteHealth(entry: RegistryEntry, before: RegistryEntry | undefined): void {
     const { run, problem, report, heardAt, revisionSince } = entry
     const keepsValues = problem?.kind === 'refused' || problem?.kind === 'reverted'
     if (problem === undefined || (keepsValues && !hasNeverRun(entry))) {
@@ -220,16 +220,16 @@ export class Service {
     }
   }
 
-  #leave(entry: Entry): void {
+  #leave(entry: RegistryEntry): void {
     const { report, heardAt, aliveSince, run } = entry
-    const { stops: _stops, ...unit } = knownOf(entry)
+    const { stops: _stops, ...replica } = knownOf(entry)
     const stop = { kind: 'died', revision: report.revision, since: heardAt } as const
     const isInLoop = heardAt - aliveSince <= briefMsAfter(run.stops)
     const trouble = run.trouble ?? this.#newTrouble(entry, stop)
     this.#left.delete(report.unit)
     this.#left.set(
       report.unit,
-      withFields(unit, { trouble, ...(isInLoop && { stops: run.stops }) }),
+      withFields(replica, { trouble, ...(isInLoop && { stops: run.stops }) }),
     )
     this.#vacant.add(report.unit)
     for (const name of this.#left.keys()) {
@@ -240,7 +240,7 @@ export class Service {
   }
 
   /** Returns the stops in the place that a new run takes. */
-  #takePlace({ report: { unit: name }, heardAt }: Entry): readonly KnownUnit[] {
+  #takePlace({ report: { unit: name }, heardAt }: RegistryEntry): readonly KnownReplica[] {
     const left = this.#left.get(name) ?? this.#vacancyFor(name, heardAt)
     if (left === undefined) return []
     this.#vacant.delete(left.unit)
@@ -253,8 +253,8 @@ export class Service {
   }
 
   /** The names must begin alike, so that a job does not take the place of a server. */
-  #vacancyFor(name: string, now: Ms): KnownUnit | undefined {
-    const recent: KnownUnit[] = []
+  #vacancyFor(name: string, now: Ms): KnownReplica | undefined {
+    const recent: KnownReplica[] = []
     for (const vacant of this.#vacant) {
       const left = this.#left.get(vacant)
       if (left === undefined || now > left.heardAt + replacedWithinMs) this.#vacant.delete(vacant)
@@ -271,10 +271,13 @@ export class Service {
 /** Returns `shop-` of `shop-7c9f-x2`, and nothing of a name that is only an id. */
 const stemOf = (name: string): string => /^[a-z]+[-_.]/i.exec(name)?.[0] ?? ''
 
-const lifeOf = ({ revisionSince }: Entry, { since }: Problem, most: number): number =>
-  Math.min(most, Math.max(0, since - revisionSince))
+const lifeOf = (
+  { revisionSince }: RegistryEntry,
+  { since }: RolloutProblem,
+  most: number,
+): number => Math.min(most, Math.max(0, since - revisionSince))
 
-function alsoWith(trouble: Trouble, revision: Revision, lastAt: Ms): Trouble {
+function alsoWith(trouble: RolloutTrouble, revision: Revision, lastAt: Ms): RolloutTrouble {
   const { revisions } = trouble
   if (revisions.includes(revision)) return { ...trouble, lastAt }
   return { ...trouble, lastAt, revisions: [...revisions.slice(0, rememberedMax), revision] }

@@ -1,8 +1,8 @@
 /**
- * Evaluates a change by its units. Each reporter's units are counted on their own, so that units which one reporter invents
+ * Evaluates a change by its replicas. Each reporter's replicas are counted on their own, so that replicas which one reporter invents
  * cannot outvote those of another.
  */
-import type { Delivery, Id, Ms, Revision, UnitCounts } from '../../core/approval/index.js'
+import type { Delivery, Id, Ms, Revision, ReplicaCounts } from '../../core/approval/index.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { pushAll } from '../../base/lists.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
@@ -17,17 +17,17 @@ import {
 } from './blame.js'
 import { hasLabels, isAwaitingTurn, roleOf, serviceOf } from './known-unit.js'
 import { withPlaces } from './places.js'
-import type { Reporter } from './reporters.js'
+import type { KnownReporter } from './reporters.js'
 import type { ServiceRequests } from './requests/types.js'
-import { isReached, type Standing } from './standing.js'
-import type { KnownUnit } from './types.js'
+import { isReached, type ReplicaProgress } from './standing.js'
+import type { KnownReplica } from './types.js'
 
-/** The standings of each reporter's units, one list for each of its services. */
-export type Reporters = readonly (readonly Standing[])[]
+/** The standings of each reporter's replicas, one list for each of its services. */
+export type Reporters = readonly (readonly ReplicaProgress[])[]
 
 /** Returns the standings of all reporters. With a large fleet, `flat` would take too long for one step. */
-export function allOf(reporters: Reporters): readonly Standing[] {
-  const all: Standing[] = []
+export function allOf(reporters: Reporters): readonly ReplicaProgress[] {
+  const all: ReplicaProgress[] = []
   for (const own of reporters) pushAll(all, own)
   return all
 }
@@ -35,9 +35,9 @@ export function allOf(reporters: Reporters): readonly Standing[] {
 /** Returns those of each reporter's standings that pass the test. */
 export function* filterEach(
   reporters: Reporters,
-  isKept: (one: Standing) => boolean,
+  isKept: (one: ReplicaProgress) => boolean,
 ): Steps<Reporters> {
-  const kept: Standing[][] = []
+  const kept: ReplicaProgress[][] = []
   for (const own of reporters) {
     kept.push(yield* filterInSteps(own, isKept))
     yield 0
@@ -47,19 +47,19 @@ export function* filterEach(
 
 export interface Criteria {
   readonly delivery: Delivery
-  /** The percentage of a reporter's units that must have applied the change. */
+  /** The percentage of a reporter's replicas that must have applied the change. */
   readonly applied: number
   readonly history: History
 }
 
 /**
- * Groups the units of the reporters that count. Units that were no longer heard before the change was activated are left
+ * Groups the replicas of the reporters that count. Replicas that were no longer heard before the change was activated are left
  * out: they are gone, and say nothing about it. So are those that have been replaced, unless the change is to blame,
  * or they have failed without it meanwhile.
  */
 export function* reportersOf(
-  standings: readonly Standing[],
-  counts: (reporter: Reporter) => boolean,
+  standings: readonly ReplicaProgress[],
+  counts: (reporter: KnownReporter) => boolean,
   { delivery, history }: Criteria,
 ): Steps<Reporters> {
   const activatedAt = delivery.moves[0]?.index ?? 0
@@ -69,16 +69,16 @@ export function* reportersOf(
     if (unit.isReplaced !== true || countsAgainst(one, history)) return true
     return one.state === 'unreached' && history.revisionAt(harmedAtOf(unit)) >= activatedAt
   })
-  const hasOtherCause = (one: Standing): boolean =>
+  const hasOtherCause = (one: ReplicaProgress): boolean =>
     one.unit.isReplaced === true ||
     isProblemOlder(one, history) ||
     (isReached(one) && lackedFirstValues(one.unit, history))
-  // A unit that has fallen silent since then is waited for, so that a stage cannot pass because reports have stopped.
-  const marked = (one: Standing): Standing =>
+  // A replica that has fallen silent since then is waited for, so that a stage cannot pass because reports have stopped.
+  const marked = (one: ReplicaProgress): ReplicaProgress =>
     one.state !== 'silent' && hasOtherCause(one) && !countsAgainst(one, history)
       ? withFields(one, { hasOlderProblem: true })
       : one
-  const reporters: Standing[][] = []
+  const reporters: ReplicaProgress[][] = []
   for (const [signer, all] of yield* groupInSteps(present, ({ unit }) => unit.signer)) {
     for (const [person, own] of yield* groupInSteps(all, ({ unit }) => unit.person)) {
       yield 0
@@ -95,10 +95,11 @@ export function* reportersOf(
   return reporters
 }
 
-/** True for a reached unit whose state says something about the change. */
-export const isEvidence = (one: Standing): boolean => isReached(one) && one.hasOlderProblem !== true
+/** True for a reached replica whose state says something about the change. */
+export const isEvidence = (one: ReplicaProgress): boolean =>
+  isReached(one) && one.hasOlderProblem !== true
 
-export function countsOf(standings: readonly Standing[]): UnitCounts {
+export function countsOf(standings: readonly ReplicaProgress[]): ReplicaCounts {
   const counts = { reached: 0, applied: 0, failed: 0 }
   for (const standing of standings) {
     if (!isReached(standing)) continue
@@ -109,30 +110,30 @@ export function countsOf(standings: readonly Standing[]): UnitCounts {
   return counts
 }
 
-export interface Failure {
-  /** The units whose problem counts against the change, of the reporters that have too many of them. */
-  readonly failed: readonly Standing[]
-  /** How many units of those reporters the change has reached. */
+export interface StageFailure {
+  /** The replicas whose problem counts against the change, of the reporters that have too many of them. */
+  readonly failed: readonly ReplicaProgress[]
+  /** How many replicas of those reporters the change has reached. */
   readonly reached: number
-  /** True if it would be no failure without the silent units. */
+  /** True if it would be no failure without the silent replicas. */
   readonly restsOnSilence: boolean
   /** Set if it rests on these. `failed` then has all replicas of that service with the change. */
   readonly requests?: ServiceRequests
 }
 
-/** Returns null unless more of some reporter's reached units have failed than the rule allows. */
+/** Returns null unless more of some reporter's reached replicas have failed than the rule allows. */
 export function* failureOf(
   reporters: Reporters,
   { applied, history }: Criteria,
-): Steps<Failure | null> {
-  const failures: Failure[] = []
+): Steps<StageFailure | null> {
+  const failures: StageFailure[] = []
   for (const own of reporters) {
     yield 0
     const evidence = own.filter((one) => isEvidence(one) && !isAwaitingTurn(one.unit, one.at ?? 0))
     const blamed = yield* filterInSteps(evidence, (one) => countsAgainst(one, history))
     if (blamed.length === 0) continue
     const reached = evidence.length
-    const isTooMany = ({ length }: readonly Standing[]): boolean =>
+    const isTooMany = ({ length }: readonly ReplicaProgress[]): boolean =>
       !isEnough(reached - length, reached, applied)
     const failed = yield* filterInSteps(blamed, isTelling(reporters, blamed, reached))
     if (!isTooMany(failed)) continue
@@ -147,13 +148,13 @@ export function* failureOf(
   }
 }
 
-/** Silence and death tell nothing about the change if they are at least half as common among the units without it. */
+/** Silence and death tell nothing about the change if they are at least half as common among the replicas without it. */
 function isTelling(
   reporters: Reporters,
-  blamed: readonly Standing[],
+  blamed: readonly ReplicaProgress[],
   reached: number,
-): (standing: Standing) => boolean {
-  const isGone = ({ unit }: Standing): boolean =>
+): (standing: ReplicaProgress) => boolean {
+  const isGone = ({ unit }: ReplicaProgress): boolean =>
     unit.problem?.kind === 'silent' || unit.problem?.kind === 'died'
   const lost = blamed.filter(isGone)
   const since = lost.reduce((first, { unit }) => Math.min(first, missedAt(unit)), Infinity)
@@ -161,14 +162,14 @@ function isTelling(
   // A network failure also silences the reporter's other services.
   const own = reporters.filter((service) => keysOf(service).join() === keysOf(lost).join())
   const others = allOf(own).filter(({ at, unit }) => at === undefined && !unit.isReplaced)
-  // A unit that has not been heard since then may be about to pass its own limit of silence.
+  // A replica that has not been heard since then may be about to pass its own limit of silence.
   const alike = others.filter((one) => isGone(one) || one.unit.heardAt < since)
   const isCommon = alike.length > 0 && 2 * alike.length * reached >= lost.length * others.length
   return (standing) => !isCommon || !isGone(standing)
 }
 
-/** One report may be lost by chance, so a silent unit is missed from its second missing report on. */
-function missedAt({ problem, heardAt }: KnownUnit): Ms {
+/** One report may be lost by chance, so a silent replica is missed from its second missing report on. */
+function missedAt({ problem, heardAt }: KnownReplica): Ms {
   if (problem?.kind !== 'silent') return problem?.since ?? Infinity
   return problem.since + Math.max(0, problem.since - heardAt)
 }
@@ -176,32 +177,32 @@ function missedAt({ problem, heardAt }: KnownUnit): Ms {
 export const isEnough = (good: number, all: number, percent: number): boolean =>
   good * 100 >= all * percent
 
-/** Returns the units that the current stage has added, or that have its labels, except those with an older problem. */
-function unitsOfStage(reporters: Reporters, delivery: Delivery): Steps<Reporters> {
+/** Returns the replicas that the current stage has added, or that have its labels, except those with an older problem. */
+function replicasOfStage(reporters: Reporters, delivery: Delivery): Steps<Reporters> {
   const stage = delivery.stages?.[delivery.moves.length - 1]
   const begunAt: Revision = delivery.moves.at(-1)?.index ?? 0
-  const isOfStage = ({ at = 0, unit }: Standing): boolean =>
+  const isOfStage = ({ at = 0, unit }: ReplicaProgress): boolean =>
     stage === undefined || 'share' in stage ? at >= begunAt : hasLabels(unit, stage.labels)
   return filterEach(reporters, (one) => isEvidence(one) && isOfStage(one))
 }
 
 /** True for a reader that a later selection may add. One that has fallen silent is waited for. */
-function isAwaited({ at, state, hasOlderProblem, unit: { problem } }: Standing): boolean {
+function isAwaited({ at, state, hasOlderProblem, unit: { problem } }: ReplicaProgress): boolean {
   if (state === 'elsewhere' || at !== undefined || hasOlderProblem) return false
   return problem === undefined || problem.kind === 'silent'
 }
 
-const keysOf = (own: readonly Standing[]): readonly Id[] =>
+const keysOf = (own: readonly ReplicaProgress[]): readonly Id[] =>
   own.slice(0, 1).flatMap(({ unit }) => [unit.signer, unit.person])
 
 /**
- * If one key could have invented all the units that have the change, returns the readers that do not depend on that key.
+ * If one key could have invented all the replicas that have the change, returns the readers that do not depend on that key.
  * A share stage needs one of them, so that no key passes it alone.
  */
 export function* independentOf(
   reporters: Reporters,
-  hasChange: (one: Standing) => boolean = isEvidence,
-): Steps<readonly Standing[]> {
+  hasChange: (one: ReplicaProgress) => boolean = isEvidence,
+): Steps<readonly ReplicaProgress[]> {
   const having = (yield* filterEach(reporters, hasChange)).filter(({ length }) => length > 0)
   const [first = [], ...others] = having.map(keysOf)
   const sole = first.filter((key) => others.every((keys) => keys.includes(key)))
@@ -212,17 +213,17 @@ export function* independentOf(
 const isShare = ({ stages, moves }: Delivery): boolean =>
   'share' in (stages?.[moves.length - 1] ?? {})
 
-export const isHeir = ({ state }: Standing): boolean => state === 'heir'
+export const isHeir = ({ state }: ReplicaProgress): boolean => state === 'heir'
 
-/** True if the current stage has no unit, or needs an heir or an independent one. */
-export function* lacksUnit(reporters: Reporters, delivery: Delivery): Steps<boolean> {
-  if ((yield* unitsOfStage(reporters, delivery)).every(({ length }) => length === 0)) return true
+/** True if the current stage has no replica, or needs an heir or an independent one. */
+export function* lacksReplica(reporters: Reporters, delivery: Delivery): Steps<boolean> {
+  if ((yield* replicasOfStage(reporters, delivery)).every(({ length }) => length === 0)) return true
   if (reporters.some((own) => own.some(isHeir))) return true
   return isShare(delivery) && (yield* independentOf(reporters)).length > 0
 }
 
 /**
- * Returns what the current stage lacks, or null if its units have applied the change. Only units that were heard at
+ * Returns what the current stage lacks, or null if its replicas have applied the change. Only replicas that were heard at
  * `heardSince` or later count as applied.
  */
 export function* lackOf(
@@ -230,7 +231,7 @@ export function* lackOf(
   { delivery, applied }: Pick<Criteria, 'delivery' | 'applied'>,
   heardSince: Ms = -Infinity,
 ): Steps<string | null> {
-  const ofStage = yield* unitsOfStage(reporters, delivery)
+  const ofStage = yield* replicasOfStage(reporters, delivery)
   const unproven = yield* findUnproven(reporters, delivery)
   const untried =
     unproven &&
@@ -242,14 +243,14 @@ export function* lackOf(
     const lack = yield* emptinessOf(reporters, delivery)
     if (lack !== null) return lack
   }
-  for (const units of [...ofStage, ...(yield* filterEach(reporters, isEvidence))]) {
+  for (const replicas of [...ofStage, ...(yield* filterEach(reporters, isEvidence))]) {
     const good = yield* filterInSteps(
-      units,
+      replicas,
       ({ state, unit }) => state === 'applied' && unit.heardAt >= heardSince,
     )
-    if (isEnough(good.length, units.length, applied)) continue
-    const person = units[0]?.unit.person ?? ''
-    return `${good.length} of ${units.length} replicas of ${person} have applied it, and ${applied} % must${leftText(units)}`
+    if (isEnough(good.length, replicas.length, applied)) continue
+    const person = replicas[0]?.unit.person ?? ''
+    return `${good.length} of ${replicas.length} replicas of ${person} have applied it, and ${applied} % must${leftText(replicas)}`
   }
   if (untried !== undefined) return untried
   const others = isShare(delivery) ? yield* independentOf(reporters) : []
@@ -258,9 +259,10 @@ export function* lackOf(
 }
 
 /** Returns a replica of a service that fails, for whatever reason, and so cannot show that the change is safe for it. */
-function* findUnproven(reporters: Reporters, delivery: Delivery): Steps<KnownUnit | undefined> {
-  const isApplied = ({ state, unit }: Standing): boolean => state === 'applied' && !isFailing(unit)
-  const fails = ({ state, unit }: Standing): boolean =>
+function* findUnproven(reporters: Reporters, delivery: Delivery): Steps<KnownReplica | undefined> {
+  const isApplied = ({ state, unit }: ReplicaProgress): boolean =>
+    state === 'applied' && !isFailing(unit)
+  const fails = ({ state, unit }: ReplicaProgress): boolean =>
     state !== 'elsewhere' && isFailing(unit) && !isLost(unit) && !isJob(unit)
   const tried = yield* groupInSteps(yield* filterInSteps(allOf(reporters), isApplied), ({ unit }) =>
     roleOf(unit),
@@ -279,16 +281,16 @@ function* findUnproven(reporters: Reporters, delivery: Delivery): Steps<KnownUni
   return undefined
 }
 
-function leftText(units: readonly Standing[]): string {
-  const names = units.filter(({ state }) => state === 'left').map(({ unit }) => unit.unit)
+function leftText(replicas: readonly ReplicaProgress[]): string {
+  const names = replicas.filter(({ state }) => state === 'left').map(({ unit }) => unit.unit)
   if (names.length === 0) return ''
   return `; ${names.slice(0, 3).join(', ')} stopped with it, and may have been harmed`
 }
 
-/** Returns since when half of each reporter's units in the stage have run. Others may have been restarted unseen. */
+/** Returns since when half of each reporter's replicas in the stage have run. Others may have been restarted unseen. */
 export function* runningSince(reporters: Reporters, delivery: Delivery): Steps<Ms> {
   let since = -Infinity
-  for (const all of yield* unitsOfStage(reporters, delivery)) {
+  for (const all of yield* replicasOfStage(reporters, delivery)) {
     const starts = Float64Array.from(all, ({ unit }) => unit.startedAt).sort()
     since = Math.max(since, starts[Math.ceil(all.length / 2) - 1] ?? -Infinity)
     yield 0
@@ -296,15 +298,15 @@ export function* runningSince(reporters: Reporters, delivery: Delivery): Steps<M
   return since
 }
 
-function awaitedText(awaited: readonly Standing[]): string {
-  const isHeard = ({ unit }: Standing): boolean =>
+function awaitedText(awaited: readonly ReplicaProgress[]): string {
+  const isHeard = ({ unit }: ReplicaProgress): boolean =>
     unit.presence === 'reporting' && unit.problem === undefined
   if (awaited.some(isHeard)) return 'the nodes have not selected the replicas of this stage yet'
   const names = awaited.slice(0, 3).map(({ unit }) => unit.unit)
   return `the replicas that it could select are silent or out of contact, such as ${names.join(', ')}`
 }
 
-/** A share stage that adds nobody has its evidence only if the earlier stages have reached every healthy unit. */
+/** A share stage that adds nobody has its evidence only if the earlier stages have reached every healthy replica. */
 function* emptinessOf(reporters: Reporters, { stages, moves }: Delivery): Steps<string | null> {
   const readers = yield* filterInSteps(allOf(reporters), ({ state }) => state !== 'elsewhere')
   if (readers.length === 0) return 'no replica that reads its paths reports with a key that counts'

@@ -5,37 +5,37 @@ import type { Steps } from '../../base/steps.js'
 import { timeText } from '../../base/time-text.js'
 import { isTakingTurn } from './known-unit.js'
 import { hasUnheardPlaces } from './places.js'
-import { distinctReporters, type Reporter } from './reporters.js'
+import { distinctReporters, type KnownReporter } from './reporters.js'
 import type { ServiceRequests } from './requests/types.js'
 import { someOf } from './stage-warnings.js'
-import type { Standing } from './standing.js'
-import type { Adoption, StageHold, Verdict } from './types.js'
+import type { ReplicaProgress } from './standing.js'
+import type { Adoption, StageHold, RolloutVerdict } from './types.js'
 import {
   allOf,
   isEvidence,
   lackOf,
-  lacksUnit,
+  lacksReplica,
   reportersOf,
   type Criteria,
   type Reporters,
 } from './stage-evidence.js'
 
-export interface SignalProblem {
+export interface MetricProblem {
   readonly name: string
   readonly problem: 'has no data' | 'is bad'
 }
 
 export interface StageTerms {
   readonly applied: number
-  readonly counts: (reporter: Reporter) => boolean
+  readonly counts: (reporter: KnownReporter) => boolean
   readonly listensSince?: number
-  /** The watched signals that are not good. */
-  readonly signals?: readonly SignalProblem[]
+  /** The watched metrics that are not good. */
+  readonly signals?: readonly MetricProblem[]
   /** True if no report would move it now, as in a pause or a freeze. */
   readonly isHeld?: boolean
   /** True if people can let it pass without reports now. */
   readonly isWaivable?: boolean
-  readonly verdict?: Verdict | undefined
+  readonly verdict?: RolloutVerdict | undefined
   readonly hold?: StageHold | undefined
   /** What the requests show, the worst first. */
   readonly requests?: readonly ServiceRequests[] | undefined
@@ -62,7 +62,7 @@ const holds: Readonly<Record<StageHold, Reason>> = {
 
 export function* explainWait(
   { delivery, history }: Pick<Criteria, 'delivery' | 'history'>,
-  readers: readonly Standing[],
+  readers: readonly ReplicaProgress[],
   {
     applied,
     counts,
@@ -80,7 +80,7 @@ export function* explainWait(
   const reporters = yield* reportersOf(readers, counts, criteria)
   const isDisputed = verdict?.rows.some(({ kind }) => kind === 'outweighed') === true
   const reasons: readonly Reason[] = [
-    ...(isHeld ? [] : yield* reasonsOfUnits(readers, reporters, counts, criteria, listensSince)),
+    ...(isHeld ? [] : yield* reasonsOfReplicas(readers, reporters, counts, criteria, listensSince)),
     ...(isDisputed ? [{ why: 'people must decide about the failures of one service' }] : []),
     ...(hold === undefined ? [] : [holds[hold]]),
     ...requests.slice(0, 1).flatMap(reasonOfRequests),
@@ -133,8 +133,8 @@ function reasonOfRequests({ finding, harm }: ServiceRequests): readonly Reason[]
   return [{ why: `its replicas ${what} than before${doubt}` }]
 }
 
-function* reasonsOfUnits(
-  readers: readonly Standing[],
+function* reasonsOfReplicas(
+  readers: readonly ReplicaProgress[],
   reporters: Reporters,
   counts: StageTerms['counts'],
   criteria: Criteria,
@@ -152,15 +152,15 @@ function* reasonsOfUnits(
     ({ state, unit }) => state === 'pending' && unit.isOnlySignalled === true,
   )
   if (signalled.length > 0) {
-    const units = someOf(signalled.map(({ unit }) => unit))
+    const replicas = someOf(signalled.map(({ unit }) => unit))
     return [
       {
-        why: `${units} cannot apply it: exec only sends a signal, which changes no environment`,
+        why: `${replicas} cannot apply it: exec only sends a signal, which changes no environment`,
         remedy: 'Start exec again there, with --on-change restart.',
       },
     ]
   }
-  if (!(yield* lacksUnit(reporters, criteria.delivery))) return [{ why }]
+  if (!(yield* lacksReplica(reporters, criteria.delivery))) return [{ why }]
   const reporting = yield* filterInSteps(readers, ({ unit }) => unit.presence === 'reporting')
   const heard = yield* distinctReporters(reporting.map(({ unit }) => unit))
   const uncounted = heard.find((reporter) => !counts(reporter))
@@ -172,7 +172,7 @@ function* reasonsOfUnits(
   ]
 }
 
-function whyUncounted({ signer, person }: Reporter, counts: StageTerms['counts']): string {
+function whyUncounted({ signer, person }: KnownReporter, counts: StageTerms['counts']): string {
   return counts({ signer: person, person })
     ? `${signer} reports for ${person}, and is not in bake.reports.relays`
     : `${person} is not in bake.reports.from`

@@ -1,9 +1,9 @@
-/** Says where the stages of a change protect less than they seem to, on the units that read its paths now. */
+/** Says where the stages of a change protect less than they seem to, on the replicas that read its paths now. */
 import type { Stage } from '../../core/approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { hasLabels } from './known-unit.js'
-import type { KnownUnit } from './types.js'
+import type { KnownReplica } from './types.js'
 
 export interface StagePlan {
   readonly stages: readonly Stage[]
@@ -13,17 +13,17 @@ export interface StagePlan {
 
 export function* findStageWarnings(
   { stages, evidence }: StagePlan,
-  readers: readonly KnownUnit[],
+  readers: readonly KnownReplica[],
 ): Steps<readonly string[]> {
   const [first] = readers
-  if (first === undefined) return withoutUnits[evidence]
+  if (first === undefined) return withoutReplicas[evidence]
   const [shared] = yield* filterInSteps(readers, ({ processes = 1 }) => processes > 1)
-  const signalled = yield* filterInSteps(readers, (unit) => unit.isOnlySignalled === true)
+  const signalled = yield* filterInSteps(readers, (replica) => replica.isOnlySignalled === true)
   const isSingle = readers.every(({ unit }) => unit === first.unit)
   const warnings: string[] = []
   for (const [at, stage] of stages.entries()) {
     if (!('labels' in stage)) continue
-    const having = yield* filterInSteps(readers, (unit) => hasLabels(unit, stage.labels))
+    const having = yield* filterInSteps(readers, (replica) => hasLabels(replica, stage.labels))
     const labels = stage.labels.map(({ name, value }) => `${name}=${value}`).join(' and ')
     if (having.length === 0) {
       warnings.push(
@@ -50,7 +50,7 @@ export function* findStageWarnings(
   return warnings
 }
 
-const withoutUnits: Readonly<Record<StagePlan['evidence'], readonly string[]>> = {
+const withoutReplicas: Readonly<Record<StagePlan['evidence'], readonly string[]>> = {
   reports: [
     'No replica that reads these paths reports with a key that counts, so the stages will wait until one does.',
   ],
@@ -60,10 +60,10 @@ const withoutUnits: Readonly<Record<StagePlan['evidence'], readonly string[]>> =
   ],
 }
 
-/** A unit chooses its name, so it is quoted and cannot pass for our words. */
-const nameOf = ({ unit }: KnownUnit): string => JSON.stringify(unit)
+/** A replica chooses its name, so it is quoted and cannot pass for our words. */
+const nameOf = ({ unit }: KnownReplica): string => JSON.stringify(unit)
 
-export function someOf(units: readonly KnownUnit[]): string {
-  const more = units.length > 1 ? [`${units.length - 1} more`] : []
-  return [...units.slice(0, 1).map(nameOf), ...more].join(' and ')
+export function someOf(replicas: readonly KnownReplica[]): string {
+  const more = replicas.length > 1 ? [`${replicas.length - 1} more`] : []
+  return [...replicas.slice(0, 1).map(nameOf), ...more].join(' and ')
 }

@@ -1,14 +1,14 @@
-/** Measures how long the units of each service take for a turn, from its start until they are healthy again. */
-import { type Id, type Ms, type Revision, type UnitReport } from '../../core/approval/index.js'
+/** Measures how long the replicas of each service take for a turn, from its start until they are healthy again. */
+import { type Id, type Ms, type Revision, type ReplicaReport } from '../../core/approval/index.js'
 import { detailsOf } from './report-labels.js'
-import type { KnownUnit } from './types.js'
+import type { KnownReplica } from './types.js'
 
 /** Beyond this, the oldest entry goes, and its time is unknown again. */
 const entriesMax = 10_000
 
-type Reporter = Pick<KnownUnit, 'signer' | 'person' | 'reads'>
+type Reporter = Pick<KnownReplica, 'signer' | 'person' | 'reads'>
 
-/** It leaves out the unit's name, which a deployment may change. With the signer, no other key can forge a time. */
+/** It leaves out the replica's name, which a deployment may change. With the signer, no other key can forge a time. */
 const serviceKeyOf = ({ signer, person, reads }: Reporter): string =>
   [signer, person, ...reads].join(' ')
 
@@ -16,7 +16,7 @@ export class TurnTimes {
   readonly #running = new Map<string, { readonly revision: Revision; readonly since: Ms }>()
   readonly #latest = new Map<string, { readonly revision: Revision; readonly ms: number }>()
 
-  hear(signer: Id, report: UnitReport, now: Ms): void {
+  hear(signer: Id, report: ReplicaReport, now: Ms): void {
     const { turn } = detailsOf(report)
     if (turn === undefined && this.#running.size === 0) return
     const { person = signer, unit, run, reads, problem, presence } = report
@@ -36,8 +36,9 @@ export class TurnTimes {
     keep(this.#latest, service, { revision, ms })
   }
 
-  /** Returns the slowest turn with the last change that the unit's service took, or undefined if none was seen. */
-  readonly msOf = (unit: Reporter): number | undefined => this.#latest.get(serviceKeyOf(unit))?.ms
+  /** Returns the slowest turn with the last change that the replica's service took, or undefined if none was seen. */
+  readonly msOf = (replica: Reporter): number | undefined =>
+    this.#latest.get(serviceKeyOf(replica))?.ms
 }
 
 function keep<Value>(map: Map<string, Value>, key: string, value: Value): void {

@@ -1,4 +1,4 @@
-/** What a node knows of the units that read the configuration, and what that says about one change. */
+/** What a node knows of the replicas that read the configuration, and what that says about one change. */
 import type {
   Hex16,
   ReportedTurn,
@@ -7,17 +7,17 @@ import type {
   Reader,
   ReportDetails,
   Revision,
-  UnitCounts,
-  UnitProblem,
-  UnitProblemKind,
+  ReplicaCounts,
+  ReplicaProblem,
+  ReplicaProblemKind,
 } from '../../core/approval/index.js'
 import type { ServiceRequests } from './requests/types.js'
 
-export type Problem = UnitProblem & { readonly since: Ms }
+export type RolloutProblem = ReplicaProblem & { readonly since: Ms }
 
 /** Failures between which no run has lasted, such as a crash loop. They have one cause, which came before the first. */
-export interface Trouble {
-  readonly first: Problem
+export interface RolloutTrouble {
+  readonly first: RolloutProblem
   /** The revisions with which it has failed. */
   readonly revisions: readonly Revision[]
   readonly lastAt: Ms
@@ -26,28 +26,28 @@ export interface Trouble {
   readonly lifeMs: number
   /** The latest revision that the service had run well, for much longer than that. */
   readonly wellRevision: Revision
-  /** How long the unit had been healthy with its values before the first failure. It is 0 if that came in its turn. */
+  /** How long the replica had been healthy with its values before the first failure. It is 0 if that came in its turn. */
   readonly healthyMs: number
-  /** The latest revision with which any unit of the service had been healthy for `provenMs`. */
+  /** The latest revision with which any replica of the service had been healthy for `provenMs`. */
   readonly provenRevision?: Revision
   /** How many runs before this one had failed with the same revision, each after it had looked well again. */
   readonly relapses?: number
-  /** True if the unit had run other values before those of the first failure. */
+  /** True if the replica had run other values before those of the first failure. */
   readonly hasTakenChange?: boolean
   /** The first revision with which the service was heard. */
   readonly earliestRevision: Revision
-  /** Where the unit stood with its turn at the first failure. */
+  /** Where the replica stood with its turn at the first failure. */
   readonly turn?: ReportedTurn | undefined
 }
 
-/** A unit has become healthy with `revision`, after it or the run before it had failed with `failedWith`. */
+/** A replica has become healthy with `revision`, after it or the run before it had failed with `failedWith`. */
 export interface Cure {
   readonly failedWith: Revision
   readonly revision: Revision
 }
 
-/** One unit as one reporter describes it. Times are on the clock of the node or edge that holds it. */
-export interface KnownUnit extends Reader, ReportDetails {
+/** One replica as one reporter describes it. Times are on the clock of the node or edge that holds it. */
+export interface KnownReplica extends Reader, ReportDetails {
   /** The person who signed the report. */
   readonly signer: Id
   /** The person whom the signer speaks for; the signer itself if nobody else. */
@@ -63,29 +63,29 @@ export interface KnownUnit extends Reader, ReportDetails {
   readonly countedAt?: Ms
   /** `unknown`: the node or edge that reports for it is silent. `unreporting`: it reads, and sends no reports. */
   readonly presence: 'reporting' | 'unknown' | 'unreporting' | 'left'
-  readonly problem?: Problem
+  readonly problem?: RolloutProblem
   /** Set if it has fallen silent after it reported this failure. People see it as dead, and the rules as silent. */
-  readonly diedOf?: Problem
+  readonly diedOf?: RolloutProblem
   /** What its problem, or its leaving, belongs to. */
-  readonly trouble?: Trouble
+  readonly trouble?: RolloutTrouble
   /** The earlier runs in its place that were stopped in quick succession, oldest first. They may have other names. */
-  readonly stops?: readonly KnownUnit[]
+  readonly stops?: readonly KnownReplica[]
   /** It follows a failed run, and has not lasted long enough to show that it is healthy. */
   readonly isSettling?: true
   /** The trouble of the run before it. */
-  readonly follows?: Trouble
+  readonly follows?: RolloutTrouble
   readonly cure?: Cure
-  /** It is gone, and a unit with another name has come. */
+  /** It is gone, and a replica with another name has come. */
   readonly isReplaced?: true
   /** Set if several processes report under this name at once. */
   readonly processes?: number
 }
 
-/** A unit that does not run a change as it should. `pending`: it is reached, and has not applied it yet. */
+/** A replica that does not run a change as it should. `pending`: it is reached, and has not applied it yet. */
 export interface Straggler {
   readonly unit: string
   readonly person: Id
-  readonly state: UnitProblemKind | 'pending' | 'unknown' | 'unreporting'
+  readonly state: ReplicaProblemKind | 'pending' | 'unknown' | 'unreporting'
   readonly revision: Revision
   readonly since: Ms
   readonly why?: string
@@ -94,26 +94,26 @@ export interface Straggler {
 }
 
 /** The answer to "is it live?" for one change. After its rollback, it is about the restored values. */
-export interface Adoption extends UnitCounts {
+export interface Adoption extends ReplicaCounts {
   readonly changeId: string
   readonly of: 'change' | 'rollback'
-  /** All reporting units that read one of its paths, reached or not. */
+  /** All reporting replicas that read one of its paths, reached or not. */
   readonly units: number
   /** How many of `applied` have only written files, which their programs may not have loaded. Absent if none. */
   readonly written?: number
-  /** How many units have it although no stage has reached them, because they were new. Absent if none. */
+  /** How many replicas have it although no stage has reached them, because they were new. Absent if none. */
   readonly early?: number
-  /** How many units are in each state of a straggler. */
+  /** How many replicas are in each state of a straggler. */
   readonly states: Readonly<Partial<Record<Straggler['state'], number>>>
   /** Some of each state, failures first. */
   readonly stragglers: readonly Straggler[]
-  /** True if every stage has begun and every reporting unit has the values. False if no unit reports. */
+  /** True if every stage has begun and every reporting replica has the values. False if no replica reports. */
   readonly isComplete: boolean
-  /** A later change has written over values that the rollback restored. Units that run that one count as applied. */
+  /** A later change has written over values that the rollback restored. Replicas that run that one count as applied. */
   readonly isOverwritten?: boolean
   /** What the current stage lacks, as a sentence. Absent if it does not wait for reports. */
   readonly waitsFor?: string
-  /** What people can do about a stage that waits, or about units that have not recovered. It holds no text of users. */
+  /** What people can do about a stage that waits, or about replicas that have not recovered. It holds no text of users. */
   readonly nextSteps?: readonly string[]
   /** Set while replicas that read the change fail. `nextSteps` has it in words. */
   readonly verdict?: Advice
@@ -177,7 +177,7 @@ export interface VerdictRow {
 }
 
 /** What a node concludes about a change whose readers are in trouble. */
-export interface Verdict {
+export interface RolloutVerdict {
   /** One for each such service, the most important first. */
   readonly rows: readonly VerdictRow[]
   /** The best comes first. */
@@ -202,8 +202,8 @@ export interface Advice {
 /** Why a stage waits although its own replicas are healthy. */
 export type StageHold = 'callers' | 'untried'
 
-/** A healthy unit that runs the values of `running` asks whether it may take those of `revision`. */
-export interface TurnQuestion extends Pick<KnownUnit, 'unit' | 'reads'> {
+/** A healthy replica that runs the values of `running` asks whether it may take those of `revision`. */
+export interface TurnQuestion extends Pick<KnownReplica, 'unit' | 'reads'> {
   /** The person whose key it reports with. Empty for the caller's. */
   readonly person: string
   /** The edge that signs its reports, which fills this in itself. Otherwise empty. */
@@ -213,25 +213,25 @@ export interface TurnQuestion extends Pick<KnownUnit, 'unit' | 'reads'> {
   readonly waitedMs: number
   /** True if it needs no restart. It then takes turns only for rollbacks and for changes with stages. */
   readonly isInPlace: boolean
-  /** Set by a failing unit, which asks about a comparison instead. Both revisions are then 0. */
+  /** Set by a failing replica, which asks about a comparison instead. Both revisions are then 0. */
   readonly isFailing?: boolean
 }
 
-/** The changes that the replicas of a unit leave out, and that none of them runs. A question for revision 0 gets them. */
-export interface LeftOut {
+/** The changes that the other replicas of a service leave out, and that none of them runs. A question for revision 0 gets them. */
+export interface LeftOutChanges {
   /** Their programs have got these, and rejected them. */
   readonly rejected?: readonly Hex16[]
   readonly heldBack?: readonly Hex16[]
 }
 
-export interface Turn extends LeftOut {
-  /** `free`: it needs no turn. `stopped`: the values have harmed another unit. `unknown`: its reports do not arrive. */
+export interface Turn extends LeftOutChanges {
+  /** `free`: it needs no turn. `stopped`: the values have harmed another replica. `unknown`: its reports do not arrive. */
   readonly state: 'go' | 'free' | 'wait' | 'stopped' | 'unknown'
   readonly askAgainMs: number
-  /** With `stopped`: it is the unit's turn to take this delivery alone. */
+  /** With `stopped`: it is the replica's turn to take this delivery alone. */
   readonly passes?: Revision
   /**
-   * For a failing unit, `go` orders an attempt in the comparison of this change. `wait` means that it should stay as it
+   * For a failing replica, `go` orders an attempt in the comparison of this change. `wait` means that it should stay as it
    * is, `stopped` that no attempt is wanted, and `free` that this node makes no comparisons.
    */
   readonly compared?: Hex16

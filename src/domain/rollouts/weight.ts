@@ -1,28 +1,28 @@
 /**
- * Says whether the word of one service is too little to decide about a change. A key can invent any number of units, so
+ * Says whether the word of one service is too little to decide about a change. A key can invent any number of replicas, so
  * this counts the change's paths, and asks the register whose they are.
  */
 import { globMatches, type Id, type Path, type ServiceRecord } from '../../core/approval/index.js'
 import { eachInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import type { Reach } from './reach.js'
-import type { Standing } from './standing.js'
+import type { ReplicaProgress } from './standing.js'
 import { allOf, type Reporters } from './stage-evidence.js'
 
-export interface Register {
+export interface WeightRegister {
   services(): readonly ServiceRecord[]
 }
 
 /**
- * True if all these units report with the key of one service with a scope, and more paths of the change concern others
+ * True if all these replicas report with the key of one service with a scope, and more paths of the change concern others
  * than it. Paths that nobody reads count for neither side. A key without a scope may speak for any service, so it is
  * never outweighed.
  */
 export function* isOutweighed(
-  witnesses: readonly Pick<Standing, 'unit'>[],
+  witnesses: readonly Pick<ReplicaProgress, 'unit'>[],
   reach: Reach,
   reporters: Reporters,
-  register: Register,
+  register: WeightRegister,
 ): Steps<boolean> {
   const person = witnesses[0]?.unit.person
   if (person === undefined || witnesses.some(({ unit }) => unit.person !== person)) return false
@@ -63,7 +63,7 @@ function mayRead({ status, reads }: ServiceRecord, reach: Reach): boolean {
   )
 }
 
-/** The register does not say what a key without a scope reads, so its units do. Returns the keys of each prefix. */
+/** The register does not say what a key without a scope reads, so its replicas do. Returns the keys of each prefix. */
 function* readsOfUnscopedKeys(
   reporters: Reporters,
   services: readonly ServiceRecord[],

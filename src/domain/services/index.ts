@@ -1,6 +1,6 @@
 /** Says what each service runs in each environment. */
-export { runningByTarget, unitArtifactText, type RunningAtTarget } from './running-artifacts.js'
-export { cellFacts, unitValuesPhrase, type CellFact } from './service-facts.js'
+export { runningByTarget, replicaArtifactText, type RunningAtTarget } from './running-artifacts.js'
+export { cellFacts, replicaValuesPhrase, type CellFact } from './service-facts.js'
 export {
   environmentText,
   healthReasonText,
@@ -8,7 +8,7 @@ export {
   serviceHealthText,
   serviceHealthTones,
   serviceRolloutText,
-  unitStateText,
-  unitStateTones,
+  replicaStateText,
+  replicaStateTones,
   type ServiceTone,
 } from './service-texts.js'

@@ -9,7 +9,7 @@ import type {
   ServiceCell,
   ServiceList,
   ServiceRow,
-  ServiceUnit,
+  ServiceReplica,
 } from '../queries/index.js'
 import { escapeLine, type Phrase } from '../wording/index.js'
 import { quotedText } from '../rollouts/words/index.js'
@@ -48,8 +48,8 @@ function reportedName(whole: string, isBrief: boolean): string {
 }
 
 /** Returns the short name of what one replica runs. */
-export function unitArtifactText(
-  { artifact, environment }: ServiceUnit,
+export function replicaArtifactText(
+  { artifact, environment }: ServiceReplica,
   { cells }: Pick<ServiceRow, 'cells'>,
 ): string {
   const cell = cells.find((one) => one.environment === environment)

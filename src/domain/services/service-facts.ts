@@ -6,7 +6,7 @@ import type {
   ServiceDeployment,
   ServiceRow,
   ServiceSwitch,
-  ServiceUnit,
+  ServiceReplica,
   ServiceWait,
   UpdateProgress,
 } from '../queries/index.js'
@@ -96,14 +96,14 @@ export function cellFacts(
   ].filter(({ lines }) => lines.length > 0)
 }
 
-/** Returns a phrase such as `lacks "A larger pool"`. It is empty if the unit does not say what it runs. */
-export function unitValuesPhrase({
+/** Returns a phrase such as `lacks "A larger pool"`. It is empty if the replica does not say what it runs. */
+export function replicaValuesPhrase({
   state,
   runs,
   lacks = [],
   lacksTotal = 0,
   unread = [],
-}: ServiceUnit): Phrase {
+}: ServiceReplica): Phrase {
   if (runs === undefined) return ''
   const gaps: Phrase[] = [
     ...unread.map((prefix) => `needs ${restartText(prefix)}`),
@@ -130,7 +130,7 @@ function titleOf({ changeId, title }: NamedChange, isBrief: boolean): Phrase {
 
 const have = (count: number): string => (count === 1 ? 'has' : 'have')
 
-/** Without any update, the largest group of units with the same values stands in. */
+/** Without any update, the largest group of replicas with the same values stands in. */
 function updatesOf({ updates, running, units }: ServiceCell): readonly UpdateProgress[] {
   return updates ?? running.slice(0, 1).map((one) => ({ ...one, readers: units }))
 }
@@ -156,7 +156,7 @@ function rolloutPhrases(
   })
 }
 
-/** Says why programs may run other values than their units have got. */
+/** Says why programs may run other values than their replicas have got. */
 function caveatsOf({ unread = [], running, units: all }: ServiceCell): readonly Phrase[] {
   const edited = running.reduce((sum, one) => sum + (one.isDrifted === true ? one.units : 0), 0)
   return [

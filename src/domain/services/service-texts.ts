@@ -7,7 +7,7 @@ import type {
   ServiceHealth,
   ServiceRollout,
   SourceComparison,
-  UnitState,
+  ReplicaState,
 } from '../queries/index.js'
 import { stragglerStateText } from '../rollouts/words/index.js'
 
@@ -27,7 +27,7 @@ export const serviceHealthTones: Readonly<Record<ServiceHealth, ServiceTone>> = 
 }
 
 /** In the order in which a sentence names them. */
-export const unitStateTones: Readonly<Record<UnitState, ServiceTone>> = {
+export const replicaStateTones: Readonly<Record<ReplicaState, ServiceTone>> = {
   failing: 'bad',
   died: 'bad',
   refused: 'warning',
@@ -49,7 +49,7 @@ export const needsAttention = (health: ServiceHealth): boolean =>
 export const serviceHealthText = (health: ServiceHealth): string =>
   health === 'no-units' ? 'no replicas' : health
 
-export function unitStateText(state: UnitState): string {
+export function replicaStateText(state: ReplicaState): string {
   if (state === 'unready') return 'not healthy yet'
   return state === 'refused' ? 'refused a change' : stragglerStateText(state)
 }
@@ -62,11 +62,11 @@ export function healthReasonText({ health, units, states, requestHarm }: Service
   if (health === 'suspended') return 'its keys do not count'
   const readers = states.unreporting ?? 0
   if (health === 'unknown' && (units > 0 || readers === 0)) return 'the node has just started'
-  const unwell = (Object.keys(unitStateTones) as UnitState[])
+  const unwell = (Object.keys(replicaStateTones) as ReplicaState[])
     .filter((state) => state !== 'healthy' && state !== 'unreporting' && state in states)
     .map((state, at) => {
       const whole = at === 0 ? ` of ${counted(units, 'replica')}` : ''
-      return `${states[state] ?? 0}${whole} ${unitStateText(state)}`
+      return `${states[state] ?? 0}${whole} ${replicaStateText(state)}`
     })
   return [
     ...(requestHarm === undefined ? [] : [requestHarmText(requestHarm)]),

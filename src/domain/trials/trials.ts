@@ -32,11 +32,11 @@ export interface ShownTrial {
   /** Why there is no verdict, or what limits it. Safe to print. */
   readonly note?: string
   /** One for each of the service's programs, the worst first. */
-  readonly results: readonly TrialResult[]
+  readonly results: readonly ReadTrialResult[]
 }
 
 /** Its texts are the service's own words. The caller must escape them. */
-export interface TrialResult extends Pick<ShownResult, 'outcome' | 'at' | 'outdated'> {
+export interface ReadTrialResult extends Pick<ShownResult, 'outcome' | 'at' | 'outdated'> {
   readonly verdict?: string
   readonly findings: readonly ReportedFinding[]
   /** What was tried, and with which stand-ins. */
@@ -70,7 +70,7 @@ function countingResults({ results }: TrialView): readonly CheckResultView[] {
   return results.filter(({ whyNot }) => whyNot === undefined)
 }
 
-function trialResult(result: CheckResultView, service: Id, change: ChangeView): TrialResult {
+function trialResult(result: CheckResultView, service: Id, change: ChangeView): ReadTrialResult {
   const { person, outcome, at, text, outdated } = shownResult(result, trialName, change)
   if (person !== service) {
     throw new CountersignError('CONTENT_MISMATCH', 'The node sent the trial of another service.')
@@ -92,7 +92,7 @@ function trialResult(result: CheckResultView, service: Id, change: ChangeView): 
   }
 }
 
-function stateOfResult({ outcome, outdated, findings }: TrialResult): ShownTrial['state'] {
+function stateOfResult({ outcome, outdated, findings }: ReadTrialResult): ShownTrial['state'] {
   if (outcome === 'fail') return 'failed'
   if (outdated !== undefined) return 'outdated'
   if (outcome === 'inconclusive') return 'inconclusive'
@@ -102,7 +102,7 @@ function stateOfResult({ outcome, outdated, findings }: TrialResult): ShownTrial
 /** The node's own summary can only make the state worse. It also covers results that this reader may not see. */
 function stateOf(
   trial: TrialView,
-  results: readonly TrialResult[],
+  results: readonly ReadTrialResult[],
   isRunning: boolean,
 ): ShownTrial['state'] {
   const found = [trial.state, ...results.map(stateOfResult)]
@@ -119,7 +119,7 @@ function isExpected({ state, runner, isInterim = false }: TrialView): boolean {
 function noteOf(
   trial: TrialView,
   state: ShownTrial['state'],
-  results: readonly TrialResult[],
+  results: readonly ReadTrialResult[],
 ): string | undefined {
   if (trial.isUnreadable === true && trial.state !== 'passed')
     return 'The service may not read all of this change.'

@@ -11,13 +11,13 @@ import {
   type Phrase,
 } from '../wording/index.js'
 import { quotedText, titledMark, wordText } from '../rollouts/words/index.js'
-import { healthReasonText, unitStateText } from '../services/index.js'
+import { healthReasonText, replicaStateText } from '../services/index.js'
 import { responseLines } from './response.js'
 import { findSteps } from './steps.js'
 import { strandedLines } from './stranded-units.js'
 import type {
-  ChangeFacts,
-  Circumstances,
+  TroubleChangeFacts,
+  TroubleCircumstances,
   NamedCell,
   RecentEvent,
   Trouble,
@@ -33,7 +33,7 @@ const laterEventsMax = 2
 
 const isFirst = ({ kind }: TroubleStep): boolean => kind === 'inspect'
 
-export function explainTrouble(facts: TroubleFacts, circumstances: Circumstances): Trouble {
+export function explainTrouble(facts: TroubleFacts, circumstances: TroubleCircumstances): Trouble {
   const { service, changes } = facts
   const { person, nowMs } = circumstances
   const { steps, obstacles } = findSteps(facts, circumstances)
@@ -112,7 +112,7 @@ function symptomsOf({ service, worstUnit }: TroubleFacts, nowMs: number): readon
   const { unit, state, since, why } = worstUnit
   const reason = why === undefined ? '' : phrase`: ${quoted(truncate(why, reasonLengthMax))}`
   const began = ageMark(Math.min(since, nowMs), nowMs)
-  return [phrase`${wordText(unit)} ${unitStateText(state)} (${began})${reason}`]
+  return [phrase`${wordText(unit)} ${replicaStateText(state)} (${began})${reason}`]
 }
 
 function changedLines(facts: TroubleFacts, nowMs: number): readonly Phrase[] {
@@ -133,7 +133,7 @@ function changedLines(facts: TroubleFacts, nowMs: number): readonly Phrase[] {
 }
 
 function changeLine(
-  { change, adoption }: ChangeFacts,
+  { change, adoption }: TroubleChangeFacts,
   events: readonly RecentEvent[],
   nowMs: number,
 ): Phrase {
@@ -143,16 +143,16 @@ function changeLine(
   return phrase`${titledMark(changeId, title)} by ${escapeLine(author)}${when}${what}${reachText(adoption)}`
 }
 
-function reachText(adoption: ChangeFacts['adoption']): string {
+function reachText(adoption: TroubleChangeFacts['adoption']): string {
   if (adoption === undefined || adoption.units === 0) return ''
   const {
     of,
     reached,
     states: { pending = 0 },
   } = adoption
-  const units = counted(adoption.units, 'replica')
-  if (of === 'rollback') return pending === 0 ? '' : ` (still on ${pending} of ${units})`
-  return ` (reached ${Math.max(0, reached - pending)} of ${units})`
+  const replicas = counted(adoption.units, 'replica')
+  if (of === 'rollback') return pending === 0 ? '' : ` (still on ${pending} of ${replicas})`
+  return ` (reached ${Math.max(0, reached - pending)} of ${replicas})`
 }
 
 /** Returns what has happened since the changes in question, such as the use of a kill switch. */

@@ -1,8 +1,8 @@
 /** Says which service is unhealthy, why, and what the person on call can do. */
 export { cellName, cellsOf, explainTrouble, isUnwellCell, recentHours } from './explain-trouble.js'
 export type {
-  ChangeFacts,
-  Circumstances,
+  TroubleChangeFacts,
+  TroubleCircumstances,
   NamedCell,
   RecentEvent,
   Trouble,

@@ -1,5 +1,5 @@
 /** Says what the nodes have done about a change, or why they have not. Their own reasons are shown as they give them. */
-import { unitReportsTrigger } from '../../core/approval/index.js'
+import { replicaReportsTrigger } from '../../core/approval/index.js'
 import { rollbackObstacleText } from '../rollouts/index.js'
 import {
   ageMark,
@@ -10,12 +10,15 @@ import {
   type Phrase,
 } from '../wording/index.js'
 import type { ChangeView } from '../queries/index.js'
-import { isExplainedByUnits, nextStepTexts } from '../rollouts/words/index.js'
+import { isExplainedByReplicas, nextStepTexts } from '../rollouts/words/index.js'
 import { triggerText } from '../incidents/words/index.js'
 import { obstacleText } from '../changes/index.js'
-import type { ChangeFacts, Circumstances } from './types.js'
+import type { TroubleChangeFacts, TroubleCircumstances } from './types.js'
 
-export function responseLines(facts: ChangeFacts, circumstances: Circumstances): readonly Phrase[] {
+export function responseLines(
+  facts: TroubleChangeFacts,
+  circumstances: TroubleCircumstances,
+): readonly Phrase[] {
   const { change, adoption } = facts
   const outcome =
     change.state === 'ACTIVE'
@@ -30,13 +33,13 @@ export function canRollBack({ wayBack: rollback }: ChangeView, nowMs: number): b
   return rollback?.state === 'open' && nowMs < (rollback.until ?? Infinity)
 }
 
-/** True while units fail that were healthy until they took the rollback. */
-export function isRollbackHarmful({ change, incident }: ChangeFacts): boolean {
+/** True while replicas fail that were healthy until they took the rollback. */
+export function isRollbackHarmful({ change, incident }: TroubleChangeFacts): boolean {
   if (change.state !== 'ROLLED_BACK' || incident?.awaitsRecovery !== true) return false
   return incident.failedWith === 'rollback' || incident.failedWith === 'both'
 }
 
-function undoneLine(facts: ChangeFacts, { nowMs }: Circumstances): Phrase {
+function undoneLine(facts: TroubleChangeFacts, { nowMs }: TroubleCircumstances): Phrase {
   const { changeId, closed, end, actions, review } = facts.change
   const [id, when] = [changeMark(changeId), ageMark(closed?.at ?? nowMs, nowMs)]
   if (end?.state === 'ended') return phrase`${id} was temporary, and ended ${when}.`
@@ -52,21 +55,21 @@ function undoneLine(facts: ChangeFacts, { nowMs }: Circumstances): Phrase {
   ]
 }
 
-function keptLine(facts: ChangeFacts, circumstances: Circumstances): Phrase {
+function keptLine(facts: TroubleChangeFacts, circumstances: TroubleCircumstances): Phrase {
   const frozen = facts.incident?.state === 'frozen' ? ' They froze its paths.' : ''
   const why = facts.adoption?.verdict === undefined ? whyKept(facts, circumstances) : undefined
   return phrase`It has not rolled ${changeMark(facts.change.changeId)} back${why === undefined ? '' : `: ${why}`}.${blameText(facts)}${frozen}`
 }
 
-function blameText({ incident }: ChangeFacts): string {
+function blameText({ incident }: TroubleChangeFacts): string {
   const trigger = incident?.trigger
   return trigger === undefined ? '' : ` Detectors blamed it, based on ${triggerText(trigger)}.`
 }
 
 /** Stands in for a verdict where no replica fails, as with a bad metric, and where the node is an older one. */
 function whyKept(
-  { change, incident, adoption }: ChangeFacts,
-  { nowMs, isAutomationOff, hasLeader }: Circumstances,
+  { change, incident, adoption }: TroubleChangeFacts,
+  { nowMs, isAutomationOff, hasLeader }: TroubleCircumstances,
 ): string | undefined {
   const { until = Infinity, triggers = [], by = [] } = change.wayBack ?? {}
   if (by.length === 0) return 'no rollback was approved with it'
@@ -75,7 +78,7 @@ function whyKept(
   if (isAutomationOff) return 'automatic rollbacks are turned off'
   if (!hasLeader) return 'the cluster has no leader'
   if (incident?.trigger !== undefined) return 'too few detectors have asked for that'
-  if (!triggers.includes(unitReportsTrigger)) {
+  if (!triggers.includes(replicaReportsTrigger)) {
     const withoutReports = by.map(({ policy, rule }) => ({ policy, rule }))
     return rollbackObstacleText(waitsForReports(change) ? 'no-reports' : { withoutReports })
   }
@@ -87,9 +90,9 @@ export const waitsForReports = ({ rules }: ChangeView): boolean =>
 
 /** Returns what keeps the change from further replicas whatever those report, such as a freeze. */
 export const holdTexts = ({ explanation }: ChangeView): readonly string[] =>
-  explanation.blocked.filter((one) => !isExplainedByUnits(one)).map((one) => obstacleText(one))
+  explanation.blocked.filter((one) => !isExplainedByReplicas(one)).map((one) => obstacleText(one))
 
-function rolloutLines({ change, adoption }: ChangeFacts): readonly string[] {
+function rolloutLines({ change, adoption }: TroubleChangeFacts): readonly string[] {
   const { rollout } = change
   if (rollout === undefined || rollout.state === 'everywhere') return []
   const stage = stageNumberText(rollout)

@@ -3,7 +3,7 @@ import {
   checkAuthorByRules,
   effectiveRules,
   isSystemPath,
-  unitReportsTrigger,
+  replicaReportsTrigger,
   type ChangeKind,
   type Governed,
   type Id,
@@ -19,14 +19,19 @@ import { possibleActions } from '../changes/index.js'
 import { canRollBack, holdTexts, isRollbackHarmful, waitsForReports } from './response.js'
 import { isBystander } from './stranded-units.js'
 import { namesText, switchStep, whoText } from './switch-step.js'
-import type { ChangeFacts, Circumstances, TroubleFacts, TroubleStep } from './types.js'
+import type {
+  TroubleChangeFacts,
+  TroubleCircumstances,
+  TroubleFacts,
+  TroubleStep,
+} from './types.js'
 
 /** A step, or a sentence that says why it cannot be taken. */
 type Found = TroubleStep | string
 
 export function findSteps(
   facts: TroubleFacts,
-  circumstances: Circumstances,
+  circumstances: TroubleCircumstances,
 ): { readonly steps: readonly TroubleStep[]; readonly obstacles: readonly string[] } {
   if (!circumstances.hasLeader)
     return { steps: [], obstacles: ['Nothing can be changed until the cluster has a leader.'] }
@@ -55,15 +60,20 @@ export function findSteps(
 }
 
 /** Undefined if the node has no verdict. It may be an older one, or a metric has blamed the change. */
-function adviceOn({ adoption, incident, change }: ChangeFacts): readonly string[] | undefined {
-  const isByMetric = (incident?.trigger ?? unitReportsTrigger) !== unitReportsTrigger
+function adviceOn({
+  adoption,
+  incident,
+  change,
+}: TroubleChangeFacts): readonly string[] | undefined {
+  const isByMetric = (incident?.trigger ?? replicaReportsTrigger) !== replicaReportsTrigger
   return isByMetric && change.state === 'ACTIVE' ? ['rollback'] : adoption?.verdict?.steps
 }
 
-const isCause = (facts: ChangeFacts): boolean => adviceOn(facts)?.includes('inspect') === false
+const isCause = (facts: TroubleChangeFacts): boolean =>
+  adviceOn(facts)?.includes('inspect') === false
 
 /** Once the cause is known, no other change is offered for undoing. */
-function changesToActOn(facts: TroubleFacts): readonly ChangeFacts[] {
+function changesToActOn(facts: TroubleFacts): readonly TroubleChangeFacts[] {
   const causes = facts.changes.filter(isCause)
   return causes.length > 0 ? causes : facts.changes.filter((one) => !isBystander(one, facts))
 }
@@ -82,7 +92,10 @@ function inspectSteps({ service, changes }: TroubleFacts): readonly TroubleStep[
   ]
 }
 
-function* forwardSteps(facts: ChangeFacts, circumstances: Circumstances): Iterable<Found> {
+function* forwardSteps(
+  facts: TroubleChangeFacts,
+  circumstances: TroubleCircumstances,
+): Iterable<Found> {
   const { changeId: target, rollout, paths } = facts.change
   const id = shortId(target)
   if (rollout?.state === 'paused') {
@@ -112,9 +125,9 @@ function* forwardSteps(facts: ChangeFacts, circumstances: Circumstances): Iterab
 }
 
 function* stepsOfChange(
-  facts: ChangeFacts,
+  facts: TroubleChangeFacts,
   trouble: TroubleFacts,
-  circumstances: Circumstances,
+  circumstances: TroubleCircumstances,
 ): Iterable<Found> {
   const { change, adoption } = facts
   const { changeId, paths, wayBack: rollback } = change
@@ -166,8 +179,8 @@ const grantLabels = { rollback: 'Roll back', pause: 'Pause', resume: 'Resume' }
 /** The people who may roll a change back may also pause and resume it. */
 function grantStep(
   kind: keyof typeof grantLabels,
-  facts: ChangeFacts,
-  { person, groups }: Circumstances,
+  facts: TroubleChangeFacts,
+  { person, groups }: TroubleCircumstances,
 ): TroubleStep | undefined {
   const context = { ...facts, groups }
   const { changeId, wayBack: rollback } = facts.change
@@ -190,18 +203,18 @@ function grantStep(
   }
 }
 
-const onlyAdds = ({ change }: ChangeFacts): boolean =>
+const onlyAdds = ({ change }: TroubleChangeFacts): boolean =>
   change.activation?.written.every((one) => one.previousModRevision === 0) === true
 
-function cautionText(facts: ChangeFacts): string {
+function cautionText(facts: TroubleChangeFacts): string {
   return onlyAdds(facts) ? ' These settings had no values before, so that deletes them.' : ''
 }
 
 /** Those who may use a standing approval can end its temporary uses, which unlike a rollback suspends nothing. */
 function endStep(
-  { change: { changeId, standing, mayEnd = [] } }: ChangeFacts,
+  { change: { changeId, standing, mayEnd = [] } }: TroubleChangeFacts,
   { switches }: TroubleFacts,
-  { person }: Circumstances,
+  { person }: TroubleCircumstances,
 ): TroubleStep | undefined {
   const approval = switches.find((one) => one.approval.name === standing)?.approval
   if (approval?.state !== 'in-force') return undefined
@@ -217,7 +230,10 @@ function endStep(
   }
 }
 
-function emergencySteps({ service }: TroubleFacts, circumstances: Circumstances): TroubleStep[] {
+function emergencySteps(
+  { service }: TroubleFacts,
+  circumstances: TroubleCircumstances,
+): TroubleStep[] {
   const { folder = '', isPartial = false } = service?.cell ?? {}
   const path = `${folder}NAME`
   if (!folder.endsWith('/') || isPartial || isSystemPath(path)) return []
@@ -237,7 +253,7 @@ function emergencySteps({ service }: TroubleFacts, circumstances: Circumstances)
 function mayPropose(
   kind: ChangeKind,
   paths: readonly Path[],
-  { person, author, policies = [], groups }: Circumstances,
+  { person, author, policies = [], groups }: TroubleCircumstances,
 ): boolean {
   const rules = effectiveRules({ policies: () => policies }, { kind, paths })
   if (person === undefined) return rules.some(({ rule }) => rule.propose !== undefined)

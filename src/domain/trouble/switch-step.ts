@@ -12,7 +12,7 @@ import type { EntryView } from '../queries/index.js'
 import { isSameWritten } from '../differences/index.js'
 import { escapeLine, setOption } from '../wording/index.js'
 import { standingStateText } from '../changes/index.js'
-import type { Circumstances, SwitchFacts, TroubleStep } from './types.js'
+import type { TroubleCircumstances, SwitchFacts, TroubleStep } from './types.js'
 
 const namesMax = 4
 const optionLengthMax = 200
@@ -27,7 +27,7 @@ export const whoText = (people: readonly Id[], person: Id | undefined): string =
 /** Returns a sentence if the switch cannot be used, and nothing if its values are set already. */
 export function switchStep(
   { approval, choice, current }: SwitchFacts,
-  { person, policies = [], nowMs }: Circumstances,
+  { person, policies = [], nowMs }: TroubleCircumstances,
 ): TroubleStep | string | undefined {
   const { name, state, people, document } = approval
   const subject = `The switch ${escapeLine(name)}`
@@ -57,7 +57,7 @@ export function switchStep(
   }
 }
 
-/** A value that only some units have can still be set for all. */
+/** A value that only some replicas have can still be set for all. */
 function withoutCurrent(allowed: AllowedValues, entry: EntryView | undefined): AllowedValues {
   if (!('values' in allowed) || entry?.rollout !== undefined) return allowed
   const values = allowed.values.filter(

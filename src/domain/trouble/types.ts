@@ -14,7 +14,7 @@ import type {
   IncidentSummary,
   ServiceCell,
   ServiceHealth,
-  ServiceUnit,
+  ServiceReplica,
   StandingView,
   TimelineEvent,
 } from '../queries/index.js'
@@ -27,7 +27,7 @@ export interface NamedCell {
   readonly cell: ServiceCell
 }
 
-export interface ChangeFacts extends Omit<ChangeContext, 'groups'> {
+export interface TroubleChangeFacts extends Omit<ChangeContext, 'groups'> {
   readonly adoption: Adoption | undefined
   readonly incident: IncidentSummary | undefined
 }
@@ -47,11 +47,11 @@ export interface SwitchFacts {
 export interface TroubleFacts {
   /** Undefined for an incident whose change is not read by exactly one known service. */
   readonly service: NamedCell | undefined
-  readonly worstUnit: ServiceUnit | undefined
+  readonly worstUnit: ServiceReplica | undefined
   /** Newest first. Undefined if they could not be read. */
   readonly events: readonly RecentEvent[] | undefined
   /** The latest change, those with an incident, and those that roll out. */
-  readonly changes: readonly ChangeFacts[]
+  readonly changes: readonly TroubleChangeFacts[]
   /** The changes of that kind that are restricted, or that the node did not send. */
   readonly unread: readonly Hex16[]
   readonly switches: readonly SwitchFacts[]
@@ -59,7 +59,7 @@ export interface TroubleFacts {
 }
 
 /** Who asks, and what decides which signatures the nodes would accept. */
-export interface Circumstances extends Pick<ChangeContext, 'groups'> {
+export interface TroubleCircumstances extends Pick<ChangeContext, 'groups'> {
   /** Undefined if it is not known who asks. Each step then names those who can take it. */
   readonly person: Id | undefined
   readonly author: Person | undefined

@@ -1,5 +1,5 @@
 /** Words what happens to a change or a standing approval, for the terminal, the page, warnings and notices. Nothing is escaped. */
-import { unitReportsTrigger } from '../../core/approval/index.js'
+import { replicaReportsTrigger } from '../../core/approval/index.js'
 import { shortId } from '../../base/short-id.js'
 
 /** Completes "the change ...". */
@@ -33,6 +33,6 @@ export function stageNumberText({
 
 export const earlyEndText = (people: string): string => `ended early by ${people}`
 
-/** Names what a detector has seen: a signal, or the reports of units. */
+/** Names what a detector has seen: a signal, or the reports of replicas. */
 export const triggerText = (trigger: string): string =>
-  trigger === unitReportsTrigger ? 'harmed replicas' : trigger
+  trigger === replicaReportsTrigger ? 'harmed replicas' : trigger

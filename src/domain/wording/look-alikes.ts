@@ -171,7 +171,7 @@ interface Letter {
   readonly script: Script
 }
 
-/** Greek letters of units and formulas, which look like no Latin one. */
+/** Greek letters of replicas and formulas, which look like no Latin one. */
 const symbols = /[\u0394\u03a3\u03a9\u2126\u03b4\u03b8\u03bb\u03bc\u03c0\u03c6\u03c8]/u
 
 function lookAlikesInWord(word: string, context: Context): readonly number[] {

@@ -42,7 +42,7 @@ export interface DescriptionContext extends FlagStyle {
   /** The deadlines from genesis. Without them, a rule that sets or drops its own counts as weakened. */
   readonly defaults?: Genesis['defaults'] | undefined
   /** Reports whether a service already names the signal. Only the risk report knows the other services. */
-  readonly isClaimed?: (signal: Id) => boolean
+  readonly isClaimed?: (metric: Id) => boolean
   /** Today's members of the groups that a standing approval names, as far as they are verified. */
   readonly members?: ReadonlyMap<Id, readonly Id[]> | undefined
 }

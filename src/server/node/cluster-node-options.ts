@@ -7,7 +7,7 @@ import type { RiskReport, Subject } from '../../domain/risk/index.js'
 import type { Signer, Verify } from '../../core/signing/index.js'
 import type {
   AuditLogStore,
-  Identity,
+  StoreIdentity,
   LogStore,
   PeerDiskRecord,
   SetBackRecord,
@@ -34,7 +34,7 @@ import type { AppliedSince, SnapshotThresholds } from './snapshots/snapshot-make
 import type { WitnessLink } from './certification/witness-link.js'
 
 export interface ClusterNodeOptions extends UsualTripsOptions {
-  readonly identity: Identity
+  readonly identity: StoreIdentity
   readonly version: string
   readonly clientAddress: string
   readonly raft: Raft

@@ -40,7 +40,7 @@ import { knowsLogouts } from './ports/index.js'
 /** Membership checks need their own timer: Raft's does not fire on a follower in contact with its leader. */
 const membersEveryMs = 1000
 
-export class ClusterNode implements NodePort {
+export class ServingNode implements NodePort {
   readonly present: NodePort['present']
   readonly versions: NodePort['versions']
   readonly refuseClients: NodePort['refuseClients']

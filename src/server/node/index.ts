@@ -6,13 +6,13 @@ export { AnalysisThread } from './analysis/analysis-thread.js'
 export { Diverged } from './certification/divergence.js'
 export { configuredWitnesses, type WitnessLink } from './certification/witness-link.js'
 export { inRounds, systemClock } from './clock.js'
-export { ClusterNode } from './cluster-node.js'
+export { ServingNode } from './cluster-node.js'
 export { startOwnClock, type ClockAnchorStore } from './engine/jump-guarded-clock.js'
 export { Healer } from './incidents/healer.js'
 export { readServiceKey } from './incidents/own-service.js'
 export { Responder } from './incidents/responder.js'
 export { RecordKeeper } from './replicas/record-keeper.js'
-export { UnitResponder } from './replicas/unit-responder.js'
+export { ReplicaResponder } from './replicas/unit-responder.js'
 export {
   findSelf,
   knownMembers,
@@ -39,7 +39,7 @@ export {
   shownConfiguration,
   type ConfiguredWebhook,
 } from './notifications/configured-webhooks.js'
-export type { NoticeSources } from './notifications/change-facts.js'
+export type { NotificationSources } from './notifications/change-facts.js'
 export type { NodeContact } from './notifications/notice.js'
 export { storedEntries } from './recovery/peer-answers.js'
 export {
@@ -53,6 +53,6 @@ export {
 export { RepairMode, type RepairStorage } from './recovery/repair-mode.js'
 export { Scrub } from './recovery/scrub.js'
 export { configuredSources, type ConfiguredSources } from './signals/configured-sources.js'
-export { Signals } from './signals/signals.js'
+export { WatchedMetrics } from './signals/signals.js'
 export { askForTransfer, createPeers, showRestore } from './transport/index.js'
 export { signSettingsQuestion } from './membership/settings-question.js'

@@ -4,7 +4,7 @@ import { afterEachIteration, timeSlices } from '../../base/time-slices.js'
 import { commit, version as versionOfBuild } from '../../base/version.js'
 import {
   AnalysisThread,
-  ClusterNode,
+  ServingNode,
   Diverged,
   HistoryOverwritten,
   inRounds,
@@ -52,7 +52,7 @@ import type { StopOrder } from './stop-order.js'
 const idleThreadsMs = 10_000
 
 export interface Engine {
-  readonly node: ClusterNode
+  readonly node: ServingNode
   readonly machine: Machine
   /** Empty if the node has no analyser key. */
   readonly analyserKeyId: string
@@ -92,7 +92,7 @@ export async function startEngine(
   const peerRecords = await openPeerRecords(parts)
   stopOrder.set('peerRecords', () => peerRecords.written())
   const analyserKey = await readServiceKey(config, 'analyser')
-  const node: ClusterNode = new ClusterNode({
+  const node: ServingNode = new ServingNode({
     identity: identityOf(parts),
     version,
     ...(tracing && { tracing }),
@@ -157,7 +157,7 @@ export async function startEngine(
 /** Records the cluster's feature level in the data directory, so that an older build refuses the stores. */
 function keepFeatureLevel(
   { config, log }: NodeParts,
-  node: ClusterNode,
+  node: ServingNode,
   machine: Machine,
 ): Promise<void> {
   let kept = Promise.resolve()

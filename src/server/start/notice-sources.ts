@@ -1,7 +1,7 @@
 import { everyMember } from '../../core/approval/index.js'
 import { timeSlices } from '../../base/time-slices.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
-import type { NodeContact, NoticeSources } from '../node/index.js'
+import type { NodeContact, NotificationSources } from '../node/index.js'
 import type { ConfigReads, NodeStatus } from '../node/ports/index.js'
 import { isSuspect } from '../../domain/risk/index.js'
 import type { FirstWrites } from '../../domain/queries/index.js'
@@ -10,14 +10,14 @@ import { differenceOf, isAway } from '../api/reading/index.js'
 import { adoptionsOf, type Fleet } from '../api/replicas/index.js'
 
 /** A webhook sees what a reader without a token sees, in the words of the command line and the page. */
-export const noticeSources: NoticeSources = {
+export const notificationSources: NotificationSources = {
   difference: (reads, change) =>
     hasPlainSecret(reads.firstWrites(change.changeId))
       ? null
       : differenceOf(publicReads(reads), change),
 }
 
-/** The risk report may come after the notice, and says nothing about the value that a change replaces. */
+/** The risk report may come after the notification, and says nothing about the value that a change replaces. */
 function hasPlainSecret({ writes }: FirstWrites): boolean {
   return writes.some(({ path, before, after }) =>
     [before, after].some(
@@ -29,7 +29,7 @@ function hasPlainSecret({ writes }: FirstWrites): boolean {
 /** Nobody knows who reads a channel. So a restricted change gives only its counts, and no other names one. */
 export async function publicAdoption(
   reads: ConfigReads,
-  units: Fleet,
+  replicas: Fleet,
   changeId: string,
 ): Promise<Adoption | undefined> {
   const filter = reads.filterFor(everyMember)
@@ -37,7 +37,7 @@ export async function publicAdoption(
   const sight = { seesAllOf: () => false, seesCountsOf: filter.seesAllOf }
   const query = { changeIds: [changeId], paths: [], ...sight }
   const [adoption] = await timeSlices.run(
-    adoptionsOf(() => (isOpen ? publicReads(reads) : reads), units, query),
+    adoptionsOf(() => (isOpen ? publicReads(reads) : reads), replicas, query),
   )
   if (isOpen || adoption === undefined) return adoption
   const { waitsFor: _why, nextSteps: _steps, ...counts } = adoption

@@ -20,7 +20,7 @@ import { loginsOf, pagePortOf, startLogouts } from './page.js'
 import { partLog, type NodeParts } from './parts.js'
 import type { Watching } from './watching.js'
 import { defaultLimits, logInTunnel, startApi } from '../api/grpc/index.js'
-import { Mailbox, Register, repeatWithdrawals } from '../api/invitations/index.js'
+import { Mailbox, InvitationRegister, repeatWithdrawals } from '../api/invitations/index.js'
 import { withLoginRequests } from '../api/login/index.js'
 import { Maintenance, Protection } from '../api/cluster-health/index.js'
 import { showingExpectedStages } from '../api/reading/index.js'
@@ -83,7 +83,7 @@ export async function startPorts(
     ...(tracing && { tracing }),
   }
   const ca = (): string => certificates.identity.ca
-  const register = new Register({
+  const register = new InvitationRegister({
     wallMs: shared.wallMs,
     saved: await readInvitations(config.dataDirectory),
     save: (records) => keepInvitations(config.dataDirectory, records),

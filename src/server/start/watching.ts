@@ -1,7 +1,7 @@
 import { durationMs } from '../../core/approval/index.js'
 import { caches } from '../../base/caches.js'
 import { timeSlices } from '../../base/time-slices.js'
-import type { SignalProblem } from '../../domain/rollouts/index.js'
+import type { MetricProblem } from '../../domain/rollouts/index.js'
 import {
   Healer,
   inRounds,
@@ -11,22 +11,22 @@ import {
   Responder,
   Scrub,
   showRestore,
-  Signals,
+  WatchedMetrics,
   systemClock,
   RecordKeeper,
-  UnitResponder,
+  ReplicaResponder,
 } from '../node/index.js'
 import type { OpenedStores } from '../storage/index.js'
 import { NodeReports, reportTickMs, type Fleet } from '../api/replicas/index.js'
 import { Simulations, TrialDispatcher } from '../api/trials/index.js'
 import type { Engine } from './engine.js'
 import { keepDelivered, readDelivered } from '../storage/index.js'
-import { contactOf, noticeSources, publicAdoption } from './notice-sources.js'
+import { contactOf, notificationSources, publicAdoption } from './notice-sources.js'
 import { partLog, type NodeParts } from './parts.js'
 import type { StopOrder } from './stop-order.js'
 
 export interface Watching {
-  readonly signals: Signals
+  readonly signals: WatchedMetrics
   readonly notifier: Notifier
   readonly units: NodeReports
   /** Null if this node has no detector key and therefore does not respond to incidents. */
@@ -44,16 +44,16 @@ export async function startWatching(
   const { node, machine } = engine
   const ports = { node, log, clock: node.clock, random: { next: Math.random } }
 
-  const signals = new Signals({ ...ports, sources })
+  const signals = new WatchedMetrics({ ...ports, sources })
   stopOrder.set('signals', signals)
   await signals.start()
 
   let detector: Detector | null = null
-  const units = await startUnits(
+  const units = await startReplicas(
     parts,
     engine,
     {
-      signalProblems: (names) => findSignalProblems(names, signals, detector?.responder ?? null),
+      signalProblems: (names) => findMetricProblems(names, signals, detector?.responder ?? null),
       findings: () => detector?.unitResponder,
     },
     stopOrder,
@@ -68,7 +68,7 @@ export async function startWatching(
       saved: await readDelivered(config.dataDirectory),
       save: (marks) => keepDelivered(config.dataDirectory, marks),
     },
-    sources: noticeSources,
+    sources: notificationSources,
     adoption: (changeId) => publicAdoption(machine.reads, units, changeId),
     incidents: units.incidents,
     contact: () => contactOf(node.status()),
@@ -91,29 +91,29 @@ export async function startWatching(
   return { signals, notifier, units, responder: detector.responder, detectorKeyId: detector.keyId }
 }
 
-function findSignalProblems(
+function findMetricProblems(
   names: readonly string[],
-  signals: Signals,
+  metrics: WatchedMetrics,
   responder: Responder | null,
-): readonly SignalProblem[] {
-  const known = names.length === 0 ? [] : signals.list()
-  return names.flatMap((name): SignalProblem[] => {
+): readonly MetricProblem[] {
+  const known = names.length === 0 ? [] : metrics.list()
+  return names.flatMap((name): MetricProblem[] => {
     const { state, alert } = known.find((one) => one.name === name) ?? {}
     if (state !== 'fresh' && state !== 'partial') return [{ name, problem: 'has no data' }]
-    // Only a detector compares the units of a stage with the others.
+    // Only a detector compares the replicas of a stage with the others.
     const isBad =
       alert !== undefined || responder?.facts().bad.some(({ signal }) => signal === name)
     return isBad === true ? [{ name, problem: 'is bad' }] : []
   })
 }
 
-async function startUnits(
+async function startReplicas(
   { config, certificates }: NodeParts,
   { node, machine }: Engine,
   detected: Pick<Fleet, 'signalProblems' | 'findings'>,
   stopOrder: StopOrder,
 ): Promise<NodeReports> {
-  // Units that wait for their turn ask for them many times at one index.
+  // Replicas that wait for their turn ask for them many times at one index.
   const known = caches.recent<number, ReturnType<Fleet['deliveries']>>(1)
   const dispatching = {
     node,
@@ -121,7 +121,7 @@ async function startUnits(
     clock: node.clock,
     leads: () => node.leadership().role === 'leader',
   }
-  const units = new NodeReports({
+  const replicas = new NodeReports({
     present: node.present,
     reads: machine.reads,
     clock: node.clock,
@@ -134,14 +134,14 @@ async function startUnits(
     ...detected,
     key: await readServiceKey(config, 'detector'),
   })
-  const endRounds = inRounds(node.clock, reportTickMs, () => void units.tick())
-  stopOrder.set('units', endRounds, units)
-  return units
+  const endRounds = inRounds(node.clock, reportTickMs, () => void replicas.tick())
+  stopOrder.set('units', endRounds, replicas)
+  return replicas
 }
 
 interface Detector {
   readonly responder: Responder | null
-  readonly unitResponder: UnitResponder
+  readonly unitResponder: ReplicaResponder
   readonly keyId: string
 }
 
@@ -167,7 +167,7 @@ async function startDetector(
   const watching = { ...options, units, timeSlices, isInTouch }
   const responder = key && new Responder({ ...options, key })
   const isSignalGood = (name: string): boolean => responder?.isSignalGood(name) === true
-  const unitResponder = new UnitResponder({ ...watching, key, isSignalGood })
+  const unitResponder = new ReplicaResponder({ ...watching, key, isSignalGood })
   const jobs = [
     responder,
     key && new Healer({ ...options, key }),

@@ -6,7 +6,7 @@ import type { Iterator } from 'level'
 import { sha256 } from '../../core/signing/index.js'
 import { nextIteration, uncached, type BinaryLevel } from './disk.js'
 import { changeListsAfter, recordKey, recordKeyRange } from './keys.js'
-import { isDerivedKey, type StateWrite } from './state-store.js'
+import { isDerivedKey, type StoreWrite } from './state-store.js'
 
 type Listed = readonly [key: string, replaced: string | null, isDeleted: boolean]
 type Records = Iterator<BinaryLevel, Buffer, Buffer>
@@ -18,7 +18,7 @@ const keysPerSlice = 4096
 /** An iterator's read takes an iteration of the event loop. One at a time, they would fall behind a busy node's writes. */
 const readsAtOnce = 128
 
-export function encodeChangeList(writes: readonly StateWrite[]): Buffer {
+export function encodeChangeList(writes: readonly StoreWrite[]): Buffer {
   const listed = writes
     .filter(({ key }) => !isDerivedKey(key))
     .map(({ key, value, replaced }): Listed => [key, replaced ?? null, value === null])
@@ -37,7 +37,7 @@ export async function* readChanged(
   db: BinaryLevel,
   after: number,
   rewritten: ReadonlySet<string>,
-): AsyncIterable<StateWrite> {
+): AsyncIterable<StoreWrite> {
   const changed = await listedAfter(db, after)
   // Unlike single reads, an iterator does not see later writes. A snapshot of LevelDB is not safe (disk.ts).
   const iterators = Array.from({ length: readsAtOnce }, () =>

@@ -19,10 +19,10 @@ import {
   type ChainPoint,
   type GuardRecord,
   type HardStateRecord,
-  type Identity,
+  type StoreIdentity,
 } from './record.js'
 
-export interface LogCheck {
+export interface StoredLogCheck {
   readonly damages: readonly Damage[]
   /** Null if there is any damage. */
   readonly log: {
@@ -39,9 +39,9 @@ export function checkLog(options: {
   readonly surveyed: SurveyedLog
   readonly file: string
   readonly guardFile: string
-  readonly identity: Identity
+  readonly identity: StoreIdentity
   readonly guard: GuardRecord
-}): LogCheck {
+}): StoredLogCheck {
   const { surveyed, file, guardFile, identity, guard } = options
   if (guard.clusterId !== identity.clusterId || guard.incarnation !== identity.incarnation) {
     throw guardLost(guardFile, 'belongs to another node or cluster')
@@ -99,7 +99,7 @@ function sealed<T>(
   return record
 }
 
-function checkIdentity(bytes: Buffer | undefined, expected: Identity, report: Report): void {
+function checkIdentity(bytes: Buffer | undefined, expected: StoreIdentity, report: Report): void {
   const stored = sealed(bytes, decodeIdentity, 'identity', report)
   if (
     stored !== null &&
@@ -164,7 +164,7 @@ function isSameHead(hardState: HardStateRecord, guard: GuardRecord): boolean {
 function checkAnchor(
   bytes: Buffer | undefined,
   hardState: HardStateRecord | null,
-  identity: Identity,
+  identity: StoreIdentity,
   report: Report,
 ): Anchor | null {
   const anchor = sealed(bytes, decodeAnchor, 'anchor', report)

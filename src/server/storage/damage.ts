@@ -1,5 +1,5 @@
 import type { Entry, LogIndex, Term } from '../../core/raft/index.js'
-import type { Anchor, ChainPoint, GuardRecord, Identity } from './record.js'
+import type { Anchor, ChainPoint, GuardRecord, StoreIdentity } from './record.js'
 import type { SnapshotInfo, SnapshotStore } from './snapshots/snapshot-store.js'
 
 export interface Damage {
@@ -45,7 +45,7 @@ export interface LogRemains {
 
 export interface DamageReport {
   readonly directory: string
-  readonly identity: Identity
+  readonly identity: StoreIdentity
   /** Never empty. */
   readonly damages: readonly Damage[]
   readonly guard: GuardRecord

@@ -20,7 +20,7 @@ import {
   encodeIdentity,
   type Anchor,
   type HardStateRecord,
-  type Identity,
+  type StoreIdentity,
 } from './record.js'
 import { keepText } from './small-files.js'
 import type { SnapshotRecord } from './snapshots/snapshot-file.js'
@@ -30,15 +30,15 @@ import type { SnapshotRecord } from './snapshots/snapshot-file.js'
  * Everything is written to a temporary folder, synced and renamed, so an interruption leaves no partial directory.
  */
 export async function initialiseDataDirectory(
-  options: Identity & {
+  options: StoreIdentity & {
     readonly directory: string
     readonly reserveBytes?: number
     /** The restored state from which the node starts, instead of genesis. */
-    readonly epoch?: EpochStart
+    readonly epoch?: StoredEpochStart
   },
 ): Promise<void> {
   const { directory, clusterId, nodeId, incarnation } = options
-  const identity: Identity = { clusterId, nodeId, incarnation }
+  const identity: StoreIdentity = { clusterId, nodeId, incarnation }
   if ((await systemFiles.list(directory)).length > 0) {
     throw new CountersignError(
       'ALREADY_INITIALISED',
@@ -73,7 +73,7 @@ const startOfCluster = (clusterId: string): Anchor => ({
 /** Writes the files of a data directory whose log begins after `start`. */
 async function fill(
   directory: string,
-  identity: Identity,
+  identity: StoreIdentity,
   start: Anchor,
   reserveBytes: number,
 ): Promise<void> {
@@ -117,7 +117,7 @@ async function fill(
  * The initial data of every node of a restored cluster: the snapshot after which the Raft log continues, and the first
  * leaves of the new audit log, which no node could fetch from elsewhere.
  */
-export interface EpochStart {
+export interface StoredEpochStart {
   readonly snapshot: SnapshotMeta
   /** In hex. */
   readonly stateDigest: string
@@ -130,7 +130,7 @@ export interface EpochStart {
 async function writeEpochStart(
   directory: string,
   clusterId: string,
-  { snapshot, stateDigest, records, leaves }: EpochStart,
+  { snapshot, stateDigest, records, leaves }: StoredEpochStart,
 ): Promise<Anchor> {
   const { snapshots } = await openSnapshotStore({
     files: systemFiles,

@@ -1,6 +1,12 @@
 import { CountersignError, type ErrorDetails } from '../../base/errors.js'
 import { lockHolder } from './lock-holder.js'
-import { codesOf, isDiskFull, isLockedByAnother, systemAdvice, textOf } from './system-errors.js'
+import {
+  codesOf,
+  isDiskFull,
+  isLockedByAnother,
+  systemAdvice,
+  thrownText,
+} from './system-errors.js'
 
 export function damaged(
   file: string,
@@ -41,8 +47,8 @@ export function openFailure(file: string, thrown: unknown, remedy?: string): Cou
   const isMkdir = thrown instanceof Error && 'syscall' in thrown && thrown.syscall === 'mkdir'
   if (isMkdir || isDiskFull(thrown) || systemAdvice(thrown) !== null)
     return writeFailure(file, thrown)
-  const problem = `cannot be opened or read (${textOf(thrown)})`
-  const error = damaged(file, 'the store', problem, { cause: textOf(thrown) })
+  const problem = `cannot be opened or read (${thrownText(thrown)})`
+  const error = damaged(file, 'the store', problem, { cause: thrownText(thrown) })
   if (remedy === undefined) return error
   const details = { ...error.details, next: remedy }
   return new CountersignError('STORE_DAMAGED', `${file} ${problem}.`, { details })
@@ -51,7 +57,7 @@ export function openFailure(file: string, thrown: unknown, remedy?: string): Cou
 function lockFailure(file: string, thrown: unknown): CountersignError {
   if (!isLockedByAnother(thrown)) {
     const next = 'Move the folder to a local disk, or start the lock service of NFS.'
-    const message = `${file}: the file system cannot lock files (${textOf(thrown)}). Without a lock, two processes could write there.`
+    const message = `${file}: the file system cannot lock files (${thrownText(thrown)}). Without a lock, two processes could write there.`
     return new CountersignError('STORE_FAILED', message, { details: { file, next }, cause: thrown })
   }
   const pid = lockHolder(file)
@@ -70,7 +76,7 @@ export function writeFailure(file: string, thrown: unknown): CountersignError {
   if (thrown instanceof CountersignError) return thrown
   if (isDiskFull(thrown)) return diskFull(file, thrown)
   const advice = systemAdvice(thrown) ?? 'Check the disk'
-  const message = `${file}: ${textOf(thrown)}. ${advice}, then start the process again.`
+  const message = `${file}: ${thrownText(thrown)}. ${advice}, then start the process again.`
   return new CountersignError('STORE_FAILED', message, { details: { file }, cause: thrown })
 }
 
@@ -83,7 +89,7 @@ export async function guarded<Result>(file: string, operation: Promise<Result>):
 }
 
 export function diskFull(file: string, cause: unknown): CountersignError {
-  const isQuota = codesOf(cause).includes('EDQUOT') || /quota exceeded$/i.test(textOf(cause))
+  const isQuota = codesOf(cause).includes('EDQUOT') || /quota exceeded$/i.test(thrownText(cause))
   const what = isQuota ? 'the disk quota is used up' : 'the disk is full'
   return new CountersignError(
     'DISK_FULL',

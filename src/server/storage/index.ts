@@ -12,24 +12,29 @@ export type {
   AppliedPoint,
   StateReader,
   StateStore,
-  StateWrite,
+  StoreWrite,
   VerifiableState,
 } from './state-store.js'
-export type { AuditLeaf, AuditLogStore, LeafRange, TreePoint } from './audit-log/audit-log-store.js'
+export type {
+  AuditLeaf,
+  AuditLogStore,
+  StoredLeafRange,
+  TreePoint,
+} from './audit-log/audit-log-store.js'
 export {
   openSignedTrees,
   type Reliance,
   type SignedTree,
   type SignedTreeStore,
 } from './audit-log/signed-tree-file.js'
-export type { Identity } from './record.js'
+export type { StoreIdentity } from './record.js'
 export {
   bootId,
   endDataDirectory,
   initialiseDataDirectory,
   readClockAnchor,
   writeClockAnchor,
-  type EpochStart,
+  type StoredEpochStart,
   type Successor,
   type ClockAnchor,
 } from './data-directory.js'
@@ -48,7 +53,7 @@ export {
   readMirror,
   readMirroredNodes,
   readMirroredPart,
-  type SignedCheckpoint,
+  type MirroredCheckpoint,
 } from './audit-log/log-mirror.js'
 export { checkTiles, tilesDamaged, type StoredTiles } from './audit-log/stored-tiles.js'
 export type { TileStore } from './audit-log/tile-store.js'

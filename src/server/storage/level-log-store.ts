@@ -42,7 +42,7 @@ import {
   type ChainPoint,
   type GuardRecord,
   type HardStateRecord,
-  type Identity,
+  type StoreIdentity,
 } from './record.js'
 import type { SnapshotStore } from './snapshots/snapshot-store.js'
 
@@ -53,7 +53,7 @@ export class LevelLogStore implements LogStore, VerifiableLog {
   readonly #db: BinaryLevel
   readonly #file: string
   readonly #guard: GuardFile
-  readonly #identity: Identity
+  readonly #identity: StoreIdentity
   readonly #snapshots: SnapshotStore
   #head: HardStateRecord
   #anchor: Anchor
@@ -69,7 +69,7 @@ export class LevelLogStore implements LogStore, VerifiableLog {
     readonly db: BinaryLevel
     readonly file: string
     readonly guard: GuardFile
-    readonly identity: Identity
+    readonly identity: StoreIdentity
     readonly snapshots: SnapshotStore
     readonly head: HardStateRecord
     readonly anchor: Anchor

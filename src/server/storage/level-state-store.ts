@@ -55,7 +55,7 @@ import {
   type AppliedPoint,
   type StateReader,
   type StateStore,
-  type StateWrite,
+  type StoreWrite,
   type VerifiableState,
 } from './state-store.js'
 import { isCorruption } from './system-errors.js'
@@ -227,7 +227,7 @@ class LevelStateStore implements StateStore, VerifiableState {
     }
   }
 
-  async *readChanged(after: number): AsyncIterable<StateWrite> {
+  async *readChanged(after: number): AsyncIterable<StoreWrite> {
     const rewritten = new Set<string>()
     this.#rewritten.add(rewritten)
     try {
@@ -358,7 +358,7 @@ class LevelStateStore implements StateStore, VerifiableState {
     this.#doubts.tablesCleared()
   }
 
-  async write(writes: readonly StateWrite[], applied: AppliedPoint): Promise<void> {
+  async write(writes: readonly StoreWrite[], applied: AppliedPoint): Promise<void> {
     if (this.#failure !== null) throw this.#failure
     for (const keys of this.#rewritten) for (const { key } of writes) keys.add(key)
     this.#appliedIndex ??= (await this.readApplied())?.index ?? null
@@ -392,7 +392,7 @@ class LevelStateStore implements StateStore, VerifiableState {
   }
 
   /** Splits writes between LevelDB and the page files. A page in the files shadows an older one in LevelDB. */
-  #split(writes: readonly StateWrite[]): {
+  #split(writes: readonly StoreWrite[]): {
     readonly operations: readonly BatchOperation[]
     readonly pages: readonly PageWrite[]
   } {
@@ -456,7 +456,7 @@ class LevelStateStore implements StateStore, VerifiableState {
   }
 }
 
-function operationOf({ key, value }: StateWrite): BatchOperation {
+function operationOf({ key, value }: StoreWrite): BatchOperation {
   if (value === null) return { type: 'del', key: keyOf(key) }
   const { buffer, byteOffset, byteLength } = value
   return { type: 'put', key: keyOf(key), value: Buffer.from(buffer, byteOffset, byteLength) }

@@ -21,7 +21,7 @@ import {
   checkLog,
   surveyLog,
   surveyOfNothing,
-  type LogCheck,
+  type StoredLogCheck,
   type SurveyedLog,
 } from './check-log.js'
 import { dataFiles } from './keys.js'
@@ -30,7 +30,7 @@ import type { LogStore, RecoveredLog, VerifiableLog } from './log-store.js'
 import { openAuditLog } from './audit-log/stored-audit-log.js'
 import { openSignedTrees, type SignedTreeStore } from './audit-log/signed-tree-file.js'
 import { finishRebuild } from './repair.js'
-import { decodeIdentity, type Identity } from './record.js'
+import { decodeIdentity, type StoreIdentity } from './record.js'
 import type { SnapshotStore } from './snapshots/snapshot-store.js'
 import type { StateStore, VerifiableState } from './state-store.js'
 import { damagedTables } from './leveldb-tables.js'
@@ -52,7 +52,7 @@ export type ExaminedStores =
 export interface OpenOptions {
   readonly directory: string
   /** The identity that the directory must have, from genesis and the node's configuration. */
-  readonly identity: Identity
+  readonly identity: StoreIdentity
   readonly reserveBytes?: number
   readonly disk?: Disk
   /** A restore that is repeated may open a directory that it has itself marked as replaced. */
@@ -155,7 +155,7 @@ async function readIdentity(path: string, files: Files): Promise<Buffer> {
 
 async function examineAll(
   directory: string,
-  identity: Identity,
+  identity: StoreIdentity,
   disk: Disk,
 ): Promise<ExaminedStores> {
   await finishRebuild(directory, disk.files).catch((thrown: unknown) => {
@@ -244,7 +244,7 @@ function damageOfSnapshot({ file, problem }: { file: string; problem: string }):
 /** Discards snapshots that were fetched but not installed. They do not match this log, and will be fetched again. */
 async function discardUninstalled(
   snapshots: FileSnapshotStore,
-  { remains }: LogCheck,
+  { remains }: StoredLogCheck,
 ): Promise<void> {
   const firstKept = (remains.anchor?.index ?? 0) + 1
   for (;;) {
@@ -258,7 +258,7 @@ async function discardUninstalled(
 
 /** Reports damage if no snapshot covers the entries that were compacted away before the anchor. */
 function uncovered(
-  { remains: { anchor } }: LogCheck,
+  { remains: { anchor } }: StoredLogCheck,
   snapshots: SnapshotStore,
   directory: string,
 ): readonly Damage[] {

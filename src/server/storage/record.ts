@@ -23,11 +23,11 @@
 import type { Entry, EntryKind, LogIndex, Term } from '../../core/raft/index.js'
 import { sha256, sha256Latin1 } from '../../core/signing/index.js'
 import { FieldReader, FieldWriter, readU64, seal, unseal } from './fields.js'
-import type { AppliedPoint, Step } from './state-store.js'
+import type { AppliedPoint, StoreStep } from './state-store.js'
 
 export const storeFormat = 1
 
-export interface Identity {
+export interface StoreIdentity {
   /** The digest of the genesis: 32 bytes in hex. */
   readonly clusterId: string
   readonly nodeId: string
@@ -228,7 +228,7 @@ export function decodeAnchor(bytes: Uint8Array): Anchor | null {
   return reader.ended() ? { ...point, snapshot } : null
 }
 
-export function encodeIdentity(identity: Identity): Buffer {
+export function encodeIdentity(identity: StoreIdentity): Buffer {
   const content = new FieldWriter()
     .u8(storeFormat)
     .hex(identity.clusterId, 32)
@@ -238,7 +238,7 @@ export function encodeIdentity(identity: Identity): Buffer {
   return seal('identity', content)
 }
 
-export function decodeIdentity(bytes: Uint8Array): Identity | null {
+export function decodeIdentity(bytes: Uint8Array): StoreIdentity | null {
   const reader = openRecord('identity', bytes)
   if (reader === null) return null
   const identity = { clusterId: reader.hex(32), nodeId: reader.text(), incarnation: reader.hex(16) }
@@ -274,11 +274,11 @@ export function decodeSettled(bytes: Uint8Array): number | null {
   return reader.ended() ? index : null
 }
 
-export function encodeStep({ from, to }: Step): Buffer {
+export function encodeStep({ from, to }: StoreStep): Buffer {
   return seal('step', new FieldWriter().u8(storeFormat).u64(from).u64(to).take())
 }
 
-export function decodeStep(bytes: Uint8Array): Step | null {
+export function decodeStep(bytes: Uint8Array): StoreStep | null {
   const reader = openRecord('step', bytes)
   if (reader === null) return null
   const step = { from: reader.u64(), to: reader.u64() }

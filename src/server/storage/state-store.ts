@@ -6,7 +6,7 @@
  */
 import type { CountersignError } from '../../base/errors.js'
 
-export interface StateWrite {
+export interface StoreWrite {
   readonly key: string
   /** Null deletes the key. */
   readonly value: Uint8Array | null
@@ -44,7 +44,7 @@ export interface StateStore {
    * Like `readAll`, but yields one write for each record that changed after this applied index. `settle` forgets
    * earlier writes, and others may be unknown too, so the caller must check the result against the state digest.
    */
-  readChanged(after: number): AsyncIterable<StateWrite>
+  readChanged(after: number): AsyncIterable<StoreWrite>
   reader(): StateReader
   /**
    * Returns true if `settle` has run, no write was lost since, and no damage was reported. Otherwise the node has to
@@ -58,7 +58,7 @@ export interface StateStore {
    * is synchronous, because the process may exit in the same iteration.
    */
   distrust(error: CountersignError): void
-  write(writes: readonly StateWrite[], applied: AppliedPoint): Promise<void>
+  write(writes: readonly StoreWrite[], applied: AppliedPoint): Promise<void>
   /** Discards everything, so that the state can be rebuilt from the log. */
   clear(): Promise<void>
   close(): Promise<void>
@@ -73,7 +73,7 @@ export interface VerifiableState {
 }
 
 /** The applied index before and after one write. */
-export interface Step {
+export interface StoreStep {
   readonly from: number
   readonly to: number
 }
@@ -83,7 +83,7 @@ export interface Step {
  */
 export function leadsTo(
   settled: number,
-  steps: readonly (Step | null)[],
+  steps: readonly (StoreStep | null)[],
   applied: number,
 ): boolean {
   let at = settled

@@ -75,7 +75,7 @@ export function isCorruption(thrown: unknown): boolean {
 /** LevelDB reports every failure to lock as "locked", even on a file system without locks. */
 export function isLockedByAnother(thrown: unknown): boolean {
   const locked = /temporarily unavailable|Permission denied|already held by process/
-  return locked.test(reasonOf(thrown)) || textOf(thrown).startsWith('IO error: LockFile ')
+  return locked.test(reasonOf(thrown)) || thrownText(thrown).startsWith('IO error: LockFile ')
 }
 
 function isCausedBy(thrown: unknown, { names, text }: Omit<SystemCause, 'advice'>): boolean {
@@ -95,7 +95,7 @@ export function codesOf(thrown: unknown): readonly string[] {
   return codes
 }
 
-export function textOf(thrown: unknown): string {
+export function thrownText(thrown: unknown): string {
   let deepest = String(thrown)
   for (let at: unknown = thrown; at instanceof Error; at = at.cause) deepest = at.message
   return deepest
@@ -106,6 +106,6 @@ export function textOf(thrown: unknown): string {
  * messages and Node's own errors give the empty string.
  */
 function reasonOf(thrown: unknown): string {
-  const text = textOf(thrown)
+  const text = thrownText(thrown)
   return /^Corruption|^E[A-Z]+: /.test(text) ? '' : (text.split(': ').at(-1) ?? '')
 }

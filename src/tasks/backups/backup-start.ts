@@ -31,7 +31,7 @@ import {
   rootAt,
   trustInFolder,
   type LogClient,
-  type Mirror,
+  type AuditMirror,
 } from '../verify-log/index.js'
 import { exists } from '../../base/durable-files.js'
 import { jsonText } from '../provisioning/index.js'
@@ -113,7 +113,7 @@ export interface VerifiedStart {
 
 /** Verifies the snapshot against the cosigned log. The caller must have checked the tiles. Throws REPLAY_DIFFERS. */
 export async function verifyStart(
-  mirror: Mirror,
+  mirror: AuditMirror,
   cluster: ClusterDirectory,
 ): Promise<VerifiedStart> {
   const { directory, tiles, checkpoint } = mirror
@@ -151,7 +151,7 @@ export async function verifyStart(
   return { ...start, tree: new GrowingTree(frontier, ahead) }
 }
 
-async function receiptIn(mirror: Mirror, cluster: ClusterDirectory): Promise<Receipt> {
+async function receiptIn(mirror: AuditMirror, cluster: ClusterDirectory): Promise<Receipt> {
   const { directory, checkpoint } = mirror
   const bytes = await readFile(path.join(directory, names.receipt)).catch(() => new Uint8Array())
   const file = decodeReceiptFile(bytes)

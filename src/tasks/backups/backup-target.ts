@@ -12,7 +12,7 @@ import type { ClusterDirectory, ConnectOptions, CountersignClient } from '../../
 import { levelTooLow } from '../../domain/wording/index.js'
 import { checkpointIn, trustedLogAt, type TrustedLog } from '../verify-log/index.js'
 
-export interface NodeAccess {
+export interface BackupAccess {
   readonly cluster: ClusterDirectory
   /** These are asked besides the nodes that the cluster folder lists. */
   readonly addresses: readonly string[]
@@ -20,7 +20,7 @@ export interface NodeAccess {
   readonly connect: (options: ConnectOptions) => Promise<CountersignClient>
 }
 
-export interface NodeAnswer extends TrustedLog {
+export interface BackupAnswer extends TrustedLog {
   readonly nodeId: string
   readonly address: string
   /** The size of the node's checkpoint, or 0 if it has none that the policy accepts. */
@@ -31,7 +31,7 @@ export interface NodeAnswer extends TrustedLog {
 
 export interface BackupTarget {
   /** Sorted newest first. */
-  readonly answers: readonly NodeAnswer[]
+  readonly answers: readonly BackupAnswer[]
   /** The voters that did not confirm, or null if a majority confirmed. */
   readonly missing: readonly string[] | null
   readonly failure: CountersignError | null
@@ -50,10 +50,13 @@ export interface TargetRequest {
 }
 
 /** Asks all nodes for their checkpoints, for at most `timeoutMs`. */
-export async function askNodes(access: NodeAccess, request: TargetRequest): Promise<BackupTarget> {
+export async function askNodes(
+  access: BackupAccess,
+  request: TargetRequest,
+): Promise<BackupTarget> {
   const { nodes } = access.cluster
   const addresses = new Set([...access.addresses, ...nodes.map(({ client }) => client)])
-  const found = new Map<string, NodeAnswer>()
+  const found = new Map<string, BackupAnswer>()
   let failure: CountersignError | null = null
   const target = (): BackupTarget => {
     const answers = [...found.values()].sort((a, b) => b.epoch - a.epoch || Number(b.size - a.size))
@@ -96,7 +99,7 @@ export async function askNodes(access: NodeAccess, request: TargetRequest): Prom
 
 /** Connects to a single address. The client reads that node's local state and verifies it. */
 export function dialNode(
-  access: NodeAccess,
+  access: BackupAccess,
   address: string,
   nodeCertified: (nodeId: string | null) => void = () => undefined,
 ): Promise<CountersignClient> {
@@ -113,12 +116,12 @@ export function dialNode(
 
 interface NodeConnection {
   /** Resolves to null unless the peer's TLS certificates name exactly one node. */
-  readonly ask: () => Promise<NodeAnswer | null>
+  readonly ask: () => Promise<BackupAnswer | null>
   readonly close: () => void
 }
 
 async function connectTo(
-  access: NodeAccess,
+  access: BackupAccess,
   address: string,
   { given, signal }: TargetRequest,
 ): Promise<NodeConnection> {
@@ -126,7 +129,7 @@ async function connectTo(
   const names = new Set<string | null>()
   const client = await dialNode(access, address, (nodeId) => names.add(nodeId))
   let end = Infinity
-  const ask = async (): Promise<NodeAnswer | null> => {
+  const ask = async (): Promise<BackupAnswer | null> => {
     const { lastIndex, featureLevel, ready } = await client.status(address, { signal })
     // A node that is catching up may not have reached the raise yet.
     if (ready && predates(featureLevel, 'auditLog'))

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { TrustPolicy } from '../../core/audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { LogMirror, systemDisk } from '../../server/storage/index.js'
-import { followOnce, LogClient, type LogAccess, type Round } from '../verify-log/index.js'
+import { followOnce, LogClient, type LogAccess, type FollowRound } from '../verify-log/index.js'
 import { syncFolder } from '../../base/durable-files.js'
 import { rethrowAboutBackup } from './backup-folder.js'
 import { entriesFromIn, fetchStart } from './backup-start.js'
@@ -31,7 +31,7 @@ export interface LogCopy {
   readonly onProgress: (entries: bigint | number, size: bigint) => void
 }
 
-export interface CopiedLog extends Round {
+export interface CopiedLog extends FollowRound {
   readonly url: string
   readonly lastLeaf: Uint8Array
   readonly entriesFrom: bigint

@@ -12,7 +12,7 @@ import type { BegunEpoch, EndedState } from '../../core/state-machine/index.js'
 import {
   checkTiles,
   initialiseDataDirectory,
-  type SignedCheckpoint,
+  type MirroredCheckpoint,
 } from '../../server/storage/index.js'
 import { mirroredLog, openMirror, replayLog, type Resume } from '../verify-log/index.js'
 import {
@@ -97,7 +97,7 @@ function otherCluster(what: string): Error {
 
 interface BackupCheck {
   readonly cluster: ClusterDirectory
-  readonly checkpoint: SignedCheckpoint['checkpoint']
+  readonly checkpoint: MirroredCheckpoint['checkpoint']
   /** The state after the last leaf, rebuilt from the leaves. */
   readonly machine: Machine
   /** The term of the entry that produced the last leaf. */

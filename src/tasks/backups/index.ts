@@ -22,4 +22,4 @@ export { compareWithReaders, comparisonLines, type HeldValues } from './lost-val
 export { notedSource, noteSource } from './restore-source.js'
 export { refuseUnnamed } from './verify-source.js'
 export { standingAtRestore, type StandingAtRestore } from './standing-at-restore.js'
-export { askNodes, dialNode, type BackupTarget, type NodeAccess } from './backup-target.js'
+export { askNodes, dialNode, type BackupTarget, type BackupAccess } from './backup-target.js'

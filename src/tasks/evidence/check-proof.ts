@@ -10,10 +10,10 @@ import {
   worstVerdict,
   hashOfLeaf,
   policyOfNodes,
-  type Finding,
+  type ProofFinding,
   type LeafFields,
   type TrustPolicy,
-  type Verdict,
+  type ProofVerdict,
 } from '../../core/audit/index.js'
 import {
   checkCluster,
@@ -34,16 +34,16 @@ import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import { toHex } from '../../core/signing/index.js'
 import { lateStartOf, leavesBefore, signedAtOf } from './checkpoints.js'
-import { PeriodWrites, changeOf, type Write } from './period-writes.js'
+import { PeriodWrites, changeOf, type PeriodWrite } from './period-writes.js'
 import { noReceipt, parseHead, type OpenedHead } from './proof-format.js'
 import { Redactions } from './redactions.js'
-import { RowMaker, type Row } from './rows.js'
-import { periodText, type Scope } from './scope.js'
+import { RowMaker, type EvidenceRow } from './rows.js'
+import { periodText, type EvidenceScope } from './scope.js'
 import { standingInLeaves, standingRowOf, type StandingRow } from './standing-approvals.js'
 
 /** What the list and the report show. It does not depend on what the verifier trusts. */
-export interface Evidence extends Pick<PeriodWrites, 'outside' | 'setBacks'> {
-  readonly scope: Scope
+export interface CheckedEvidence extends Pick<PeriodWrites, 'outside' | 'setBacks'> {
+  readonly scope: EvidenceScope
   readonly version: string
   readonly origin: string
   readonly first: number
@@ -53,7 +53,7 @@ export interface Evidence extends Pick<PeriodWrites, 'outside' | 'setBacks'> {
   readonly signedAt: number
   /** Set if the proof begins with the first leaf of a log that a restore or an upgrade started. */
   readonly lateStart: number | null
-  readonly rows: readonly Row[]
+  readonly rows: readonly EvidenceRow[]
   /** Oldest first. */
   readonly standing: readonly StandingRow[]
   /** True if the proof lacks the receipt of a standing approval. */
@@ -67,17 +67,21 @@ export interface Evidence extends Pick<PeriodWrites, 'outside' | 'setBacks'> {
 }
 
 export interface EvidenceCheck {
-  readonly verdict: Verdict
-  readonly findings: readonly Finding<string>[]
+  readonly verdict: ProofVerdict
+  readonly findings: readonly ProofFinding<string>[]
   /** Null if the leaves are not those of the checkpoint. */
-  readonly evidence: Evidence | null
+  readonly evidence: CheckedEvidence | null
   /** The time up to which the proof is complete. */
   readonly reached: number
 }
 
 type NextLine = () => Promise<string | null>
 
-export const finding = (step: string, verdict: Verdict, found: string): Finding<string> => ({
+export const finding = (
+  step: string,
+  verdict: ProofVerdict,
+  found: string,
+): ProofFinding<string> => ({
   step,
   verdict,
   found,
@@ -87,7 +91,7 @@ export const finding = (step: string, verdict: Verdict, found: string): Finding<
 export async function checkProofLines(
   lines: AsyncIterable<string>,
   trust: Trust,
-  { hasProof }: Pick<Evidence, 'hasProof'>,
+  { hasProof }: Pick<CheckedEvidence, 'hasProof'>,
 ): Promise<EvidenceCheck> {
   const iterator = lines[Symbol.asyncIterator]()
   try {
@@ -211,7 +215,7 @@ async function readLeaves(head: OpenedHead, next: NextLine): Promise<Leaves | nu
 function checkPeriod(
   head: OpenedHead,
   { older, lateStart, reached }: Omit<Leaves, 'period'> & { readonly reached: number },
-): Finding<string> {
+): ProofFinding<string> {
   const { since, until, first, prefix, signed } = head
   if (older < first) {
     return finding(
@@ -240,7 +244,7 @@ function signersIn(
   { genesis, signed: { checkpoint } }: OpenedHead,
   line: string | null,
   trust: Trust,
-): TrustPolicy | Finding<string> {
+): TrustPolicy | ProofFinding<string> {
   const receipt = receiptIn(line)
   // A receipt is fetched after the checkpoint, and may show later nodes.
   const members = receipt?.members.filter(({ proof }) => proof.index < checkpoint.size) ?? []
@@ -260,13 +264,13 @@ interface Log {
 }
 
 async function readRows(
-  writes: readonly Write[],
+  writes: readonly PeriodWrite[],
   next: NextLine,
   log: Log,
   maker: RowMaker,
-): Promise<{ readonly rows: readonly Row[]; readonly receipts: Finding<string> }> {
-  const rows: Row[] = []
-  const faults: Finding<string>[] = []
+): Promise<{ readonly rows: readonly EvidenceRow[]; readonly receipts: ProofFinding<string> }> {
+  const rows: EvidenceRow[] = []
+  const faults: ProofFinding<string>[] = []
   for (const write of writes) {
     if (!write.isOfChange) {
       rows.push(maker.rowOf(write, null))
@@ -300,11 +304,13 @@ function readStanding(
   head: OpenedHead,
   period: PeriodWrites,
   log: Log,
-): Pick<Evidence, 'standing' | 'lacksStanding'> & { readonly faults: readonly Finding<string>[] } {
+): Pick<CheckedEvidence, 'standing' | 'lacksStanding'> & {
+  readonly faults: readonly ProofFinding<string>[]
+} {
   const lines = head.standing ?? []
   const missing = new Set(standingInLeaves(period))
   const rows = new Map<string, StandingRow>()
-  const faults: Finding<string>[] = []
+  const faults: ProofFinding<string>[] = []
   for (const line of lines.filter((one) => one !== noReceipt)) {
     const receipt = receiptIn(line)
     const fault = faultInLog(receipt, log)
@@ -324,7 +330,7 @@ function readStanding(
 function readRedactions(
   head: OpenedHead,
   log: Log,
-): { readonly redactions: Redactions; readonly unproven: readonly Finding<string>[] } {
+): { readonly redactions: Redactions; readonly unproven: readonly ProofFinding<string>[] } {
   const redactions = new Redactions()
   const unproven = (head.redactions ?? []).flatMap((line) => {
     const receipt = receiptIn(line)
@@ -335,7 +341,7 @@ function readRedactions(
   return { redactions, unproven }
 }
 
-type Fault = readonly [verdict: Verdict, why: string]
+type Fault = readonly [verdict: ProofVerdict, why: string]
 
 function faultInLog(receipt: Receipt | null, { origin, trust }: Log): Fault | null {
   return receipt?.leaf['origin'] === origin
@@ -343,7 +349,11 @@ function faultInLog(receipt: Receipt | null, { origin, trust }: Log): Fault | nu
     : ['invalid', 'its receipt is malformed, or of another log']
 }
 
-function faultOf(write: Write, receipt: Receipt | null, { trust, origin }: Log): Fault | null {
+function faultOf(
+  write: PeriodWrite,
+  receipt: Receipt | null,
+  { trust, origin }: Log,
+): Fault | null {
   if (receipt === null) return ['invalid', 'its receipt was dropped or is malformed']
   const { leaf } = receipt
   const isOwn =

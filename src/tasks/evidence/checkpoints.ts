@@ -12,19 +12,19 @@ import {
 import { minOf } from '../../base/lists.js'
 import { parseNote, type Note } from '../../core/signing/index.js'
 
-export interface SignedTree {
+export interface EvidenceTree {
   readonly note: Note
   readonly checkpoint: ParsedCheckpoint
 }
 
-export function signedTreeIn(text: unknown): SignedTree | null {
+export function signedTreeIn(text: unknown): EvidenceTree | null {
   const note = typeof text === 'string' ? parseNote(new TextEncoder().encode(text)) : null
   if (note?.kind !== 'ok') return null
   const checkpoint = parseCheckpoint(note.value.text)
   return checkpoint.kind === 'ok' ? { note: note.value, checkpoint: checkpoint.value } : null
 }
 
-function timesOfNodes({ note, checkpoint }: SignedTree): readonly number[] {
+function timesOfNodes({ note, checkpoint }: EvidenceTree): readonly number[] {
   return note.signatures.flatMap(({ name, signature }) => {
     const isNode = name.startsWith(cosignerName(checkpoint.origin, ''))
     const seconds = isNode ? cosignedAt(signature) : null
@@ -33,7 +33,7 @@ function timesOfNodes({ note, checkpoint }: SignedTree): readonly number[] {
 }
 
 /** Returns the earliest time that a cosigning node states, so that no single node can make a checkpoint look newer. */
-export function signedAtOf(signed: SignedTree): number {
+export function signedAtOf(signed: EvidenceTree): number {
   const times = timesOfNodes(signed)
   return times.length === 0 ? 0 : minOf(times)
 }

@@ -3,7 +3,7 @@ import type { LeafFields } from '../../core/audit/index.js'
 import { decodeReceiptFile } from '../../core/audit/receipt/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { fromBase64, toBase64 } from '../../core/signing/index.js'
-import { changeOf, type PeriodWrites, type Write } from './period-writes.js'
+import { changeOf, type PeriodWrites, type PeriodWrite } from './period-writes.js'
 import { objectIn } from './proof-format.js'
 
 /** One reason. Exceeded: its row says that it is not in the proof. See docs/reference/limits.md#evidence. */
@@ -34,7 +34,7 @@ export async function collectReasons(
     const body = typeof cmd === 'string' ? fromBase64(cmd) : null
     proposed.set(changeOf(leaf), body && digestsIn(body))
   }
-  const digestsOf = async ({ event, changeId, causes }: Write): Promise<readonly string[]> =>
+  const digestsOf = async ({ event, changeId, causes }: PeriodWrite): Promise<readonly string[]> =>
     event === 'change'
       ? (proposed.get(changeId) ?? digestsInReceipt(await source.receipt(changeId)))
       : causes.flatMap((cause) => ('digest' in cause ? cause.digest : []))

@@ -1,7 +1,7 @@
 /** The list as CSV (RFC 4180) in which a spreadsheet finds nothing to compute or convert. */
 import { timeText } from '../../base/time-text.js'
-import { isRoutine, type Row } from './rows.js'
-import type { Evidence } from './check-proof.js'
+import { isRoutine, type EvidenceRow } from './rows.js'
+import type { CheckedEvidence } from './check-proof.js'
 
 const time = (ms: number | null | undefined): string =>
   ms === null || ms === undefined ? '' : timeText(ms).replace(' ', 'T')
@@ -12,7 +12,7 @@ const change = (id: string | null | undefined): string =>
 
 const list = (items: readonly string[] = []): string => asText(items.join(', '))
 
-const columns: Readonly<Record<string, (row: Row) => string>> = {
+const columns: Readonly<Record<string, (row: EvidenceRow) => string>> = {
   change: (row) => change(row.changeId),
   event: (row) => row.event,
   kind: (row) => row.kind,
@@ -69,7 +69,7 @@ function lineOf(cells: readonly string[]): string {
 }
 
 /** Yields one line at a time. Without the byte order mark, Excel would not read the file as UTF-8. */
-export function* csvLines({ rows, hasReasons }: Evidence): Generator<string> {
+export function* csvLines({ rows, hasReasons }: CheckedEvidence): Generator<string> {
   const all = { ...columns, ...(rows.some(isRoutine) && routineColumns) }
   const shown = Object.entries(all).filter(([name]) => hasReasons || name !== 'reason')
   yield `\uFEFF${lineOf(shown.map(([name]) => name))}`
@@ -77,7 +77,7 @@ export function* csvLines({ rows, hasReasons }: Evidence): Generator<string> {
 }
 
 /** Yields a line for each path of each row. It is a file of its own, because released builds must derive the same list. */
-export function* differenceCsvLines({ rows }: Evidence): Generator<string> {
+export function* differenceCsvLines({ rows }: CheckedEvidence): Generator<string> {
   yield `\uFEFF${lineOf(['change', 'event', 'effective_at', 'path', 'before', 'after'])}`
   for (const { changeId, event, at, writes } of rows) {
     for (const { path, before, after } of writes)

@@ -3,7 +3,7 @@ import { createReadStream, createWriteStream, type WriteStream } from 'node:fs'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { worstVerdict, type Finding } from '../../core/audit/index.js'
+import { worstVerdict, type ProofFinding } from '../../core/audit/index.js'
 import type { Trust } from '../../core/audit/receipt/index.js'
 import { exists } from '../../base/durable-files.js'
 import { CountersignError } from '../../base/errors.js'
@@ -20,7 +20,7 @@ import {
   finding,
   isUnder,
   reportLines,
-  type Evidence,
+  type CheckedEvidence,
   type EvidenceCheck,
 } from './index.js'
 
@@ -123,14 +123,21 @@ export async function verifyEvidence(
 }
 
 /** Earlier releases did not write this file, and the list is complete without it. */
-async function checkDifferences(folder: string, evidence: Evidence): Promise<Finding<string>> {
+async function checkDifferences(
+  folder: string,
+  evidence: CheckedEvidence,
+): Promise<ProofFinding<string>> {
   const name = evidenceFiles.differences
   const file = path.join(folder, name)
   if (await exists(file)) return compare('values', file, differenceCsvLines(evidence), evidence)
   return finding('values', 'valid', `the folder has no ${name}. A new export would have it`)
 }
 
-function checkAsked({ scope }: Evidence, reached: number, asked: Asked): Finding<string>[] {
+function checkAsked(
+  { scope }: CheckedEvidence,
+  reached: number,
+  asked: Asked,
+): ProofFinding<string>[] {
   const { since = scope.since, until = 0, prefix = scope.prefix } = asked
   const end = scope.until ?? reached
   const why = scope.until === null ? ', because it was exported before the period had ended' : ''
@@ -149,10 +156,10 @@ async function compare(
   step: string,
   file: string,
   expected: Generator<string>,
-  evidence: Evidence,
-): Promise<Finding<string>> {
+  evidence: CheckedEvidence,
+): Promise<ProofFinding<string>> {
   const name = path.basename(file)
-  const differs = (line: number): Finding<string> => {
+  const differs = (line: number): ProofFinding<string> => {
     const found = `line ${line} of ${name} is not what the proof gives`
     if (evidence.version === buildName(version(), commit())) return finding(step, 'invalid', found)
     const why = `it was edited, or version ${evidence.version} worded it differently. Verify it with that version`

@@ -18,11 +18,11 @@ import { timeText } from '../../base/time-text.js'
 import { isObject } from '../../base/unknown-json.js'
 import type { Redaction } from '../../client/changes/index.js'
 import { renderNote, toBase64, type JsonObject } from '../../core/signing/index.js'
-import { lateStartOf, leavesBefore, signedAtOf, type SignedTree } from './checkpoints.js'
+import { lateStartOf, leavesBefore, signedAtOf, type EvidenceTree } from './checkpoints.js'
 import { changeOf, PeriodWrites } from './period-writes.js'
-import { evidenceFormat, noReceipt, objectIn, type Head } from './proof-format.js'
+import { evidenceFormat, noReceipt, objectIn, type ProofHead } from './proof-format.js'
 import { readCheckOf, type ReadAccess } from './read-check.js'
-import type { Scope } from './scope.js'
+import type { EvidenceScope } from './scope.js'
 import { collectReasons, type ReasonSource } from './collect-reasons.js'
 import { standingAtStart, standingInLeaves, type StandingChange } from './standing-approvals.js'
 
@@ -32,8 +32,8 @@ const receiptsAheadMax = 8
 /** The receipts of standing approvals together. Exceeded: the report says that some are missing. See docs/reference/limits.md#evidence. */
 const standingBytesMax = 32 * 1024 * 1024
 
-export interface EvidenceSource extends ReadAccess, ReasonSource {
-  readonly signed: SignedTree
+export interface ProofSource extends ReadAccess, ReasonSource {
+  readonly signed: EvidenceTree
   readonly genesis: JsonObject
   /** Returns the leaves of a bundle, as far as the checkpoint has them. */
   bundle(index: number): Promise<readonly Uint8Array[]>
@@ -65,8 +65,8 @@ const decoder = new TextDecoder()
  * yields a leaf that the exporter may not read, and what the source throws.
  */
 export async function* proofLines(
-  source: EvidenceSource,
-  asked: Scope,
+  source: ProofSource,
+  asked: EvidenceScope,
   { version, onProgress }: Making,
 ): AsyncGenerator<string> {
   const { signed, genesis } = source
@@ -80,7 +80,7 @@ export async function* proofLines(
   const { redactions, redacted } = await redactionsSince(source, first)
   const reasons = await collectReasons(source, leaves(), period, redacted)
   const standing = await standingReceipts(source, period)
-  const head: Head = {
+  const head: ProofHead = {
     format: evidenceFormat,
     version,
     ...scope,
@@ -111,7 +111,7 @@ export async function* proofLines(
 
 /** A redaction follows its change, so one from before the first leaf concerns nothing in the proof. */
 async function redactionsSince(
-  source: EvidenceSource,
+  source: ProofSource,
   first: number,
 ): Promise<{ readonly redactions: readonly string[]; readonly redacted: ReadonlySet<string> }> {
   const { ri } = await leafAt(source, first)
@@ -131,7 +131,7 @@ async function redactionsSince(
 }
 
 async function standingReceipts(
-  source: EvidenceSource,
+  source: ProofSource,
   period: PeriodWrites,
 ): Promise<readonly string[]> {
   const earlier = standingAtStart(await source.standingChanges(), period)
@@ -148,7 +148,7 @@ async function standingReceipts(
 }
 
 async function* leavesFrom(
-  source: EvidenceSource,
+  source: ProofSource,
   first: number,
   checkReadable: (leaf: LeafFields) => Promise<void>,
   onProgress: Making['onProgress'],
@@ -175,7 +175,7 @@ function leafIn(line: string): LeafFields {
 }
 
 /** Yields the leaves before index `end`, newest first. */
-async function* backFrom(source: EvidenceSource, end: number): AsyncGenerator<LeafFields> {
+async function* backFrom(source: ProofSource, end: number): AsyncGenerator<LeafFields> {
   for (let bundle = bundleOf(end - 1); bundle >= 0; bundle--) {
     const leaves = (await source.bundle(bundle)).slice(0, end - bundle * tileWidthMax)
     for (const bytes of [...leaves].reverse()) yield leafIn(decoder.decode(bytes))
@@ -184,7 +184,7 @@ async function* backFrom(source: EvidenceSource, end: number): AsyncGenerator<Le
 
 /** Returns the size of the last checkpoint from before the period, or 0. */
 async function findStart(
-  source: EvidenceSource,
+  source: ProofSource,
   since: number,
   onProgress: Making['onProgress'],
 ): Promise<number> {
@@ -197,11 +197,15 @@ async function findStart(
   return 0
 }
 
-async function leafAt(source: EvidenceSource, index: number): Promise<LeafFields> {
+async function leafAt(source: ProofSource, index: number): Promise<LeafFields> {
   return leafIn(decoder.decode((await source.bundle(bundleOf(index)))[index % tileWidthMax]))
 }
 
-async function provableScope(source: EvidenceSource, asked: Scope, first: number): Promise<Scope> {
+async function provableScope(
+  source: ProofSource,
+  asked: EvidenceScope,
+  first: number,
+): Promise<EvidenceScope> {
   const last = await leafAt(source, Number(source.signed.checkpoint.size) - 1)
   const reached = Math.max(last.ts, signedAtOf(source.signed))
   if (asked.since > reached) {
@@ -222,7 +226,7 @@ async function provableScope(source: EvidenceSource, asked: Scope, first: number
 }
 
 /** Reads only hashes of the bundles before the period, so their leaves may have been removed. */
-async function frontierAt(source: EvidenceSource, first: number): Promise<Frontier> {
+async function frontierAt(source: ProofSource, first: number): Promise<Frontier> {
   let frontier = emptyFrontier
   for (let bundle = 0; bundle < bundleOf(first); bundle++) {
     const hashes = await source.hashes(bundle)
@@ -236,7 +240,7 @@ async function frontierAt(source: EvidenceSource, first: number): Promise<Fronti
 
 /** No receipt is at hand if the exporter may not read the change, or if none has followed a restore. */
 async function lineOfNodes(
-  source: EvidenceSource,
+  source: ProofSource,
   latest: string | null,
   first: number,
 ): Promise<string> {
@@ -252,7 +256,7 @@ async function lineOfNodes(
  * change from before the period.
  */
 async function receiptOfNodes(
-  source: EvidenceSource,
+  source: ProofSource,
   latest: string | null,
   first: number,
 ): Promise<string> {
@@ -264,13 +268,13 @@ async function receiptOfNodes(
   return noReceipt
 }
 
-function isSignedByFounders({ signed, genesis }: EvidenceSource): boolean {
+function isSignedByFounders({ signed, genesis }: ProofSource): boolean {
   const { origin } = signed.checkpoint
   const founders = policyOfNodes(origin, (genesis as unknown as Genesis).nodes)
   return !origin.includes('/epoch/') && checkCheckpoint(signed, founders).verdict === 'valid'
 }
 
-async function receiptLine(source: EvidenceSource, changeId: string): Promise<string> {
+async function receiptLine(source: ProofSource, changeId: string): Promise<string> {
   const bytes = await source.receipt(changeId)
   if (bytes === null) return noReceipt
   const line = dense(decoder.decode(bytes))

@@ -1,7 +1,7 @@
 /** Says what an auditor may miss in a complete list. The files cannot, because released builds must derive the same ones. */
 import { deploymentsPrefix } from '../../core/approval/index.js'
 import { counted } from '../../base/wording.js'
-import type { Evidence } from './check-proof.js'
+import type { CheckedEvidence } from './check-proof.js'
 import { evidenceFiles } from './proof-format.js'
 
 interface Omitted {
@@ -14,14 +14,14 @@ interface Omitted {
 /** The marks that `differenceLine` leaves where it cuts. */
 const shortened = / and \d+ more$|\.\.\.|…|\(large value\)/
 
-export function omittedFrom({ outside, rows }: Evidence): Omitted {
+export function omittedFrom({ outside, rows }: CheckedEvidence): Omitted {
   return {
     deployments: outside.deployments,
     differences: rows.filter(({ difference }) => shortened.test(difference)).length,
   }
 }
 
-export function omissionTexts(evidence: Evidence): readonly string[] {
+export function omissionTexts(evidence: CheckedEvidence): readonly string[] {
   const { deployments, differences } = omittedFrom(evidence)
   return [
     deployments > 0 &&

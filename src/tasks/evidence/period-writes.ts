@@ -1,7 +1,7 @@
 /** Picks the writes of a period out of consecutive leaves, and follows what became of them. It keeps no other leaf. */
 import { deploymentsPrefix, isSystemPath, isStandingPath } from '../../core/approval/index.js'
 import type { LeafFields, Unlisted } from '../../core/audit/index.js'
-import { isUnder, type Scope } from './scope.js'
+import { isUnder, type EvidenceScope } from './scope.js'
 
 /** Every type of leaf that writes paths, with its name in the list. */
 const events = {
@@ -13,17 +13,17 @@ const events = {
   replaced: 'node replaced',
 } as const
 
-export interface Act {
+export interface PeriodAct {
   readonly at: number
   readonly by: readonly string[]
 }
 
 /** A request for a rollback or freeze: a person's with the digest of their reason, or a detector's with its trigger. */
-export type Cause = { readonly person: string } & (
+export type WriteCause = { readonly person: string } & (
   { readonly digest: string } | { readonly trigger: string }
 )
 
-export interface Write {
+export interface PeriodWrite {
   /** The `end` of a temporary change has the leaf of a rollback. */
   readonly event: (typeof events)[keyof typeof events] | 'end'
   readonly changeId: string
@@ -38,16 +38,16 @@ export interface Write {
   /** Null if the leaf had no room for them. Such a write is listed under every prefix that may hold one. */
   readonly paths: readonly string[] | null
   readonly tier: string
-  readonly causes: readonly Cause[]
+  readonly causes: readonly WriteCause[]
   /** For a use: the change that wrote its standing approval. */
   readonly standing?: string
-  ratified?: Act
+  ratified?: PeriodAct
   /** Set if the deadline for the ratification passed. */
   isOverdue?: true
   /** `changeId` is set if another change rolled it back. */
-  rolledBack?: Act & { readonly changeId?: string }
+  rolledBack?: PeriodAct & { readonly changeId?: string }
   /** Set once the end of a temporary change has restored values. */
-  ended?: Act
+  ended?: PeriodAct
 }
 
 /** An activation that wrote or removed a standing approval. */
@@ -76,7 +76,7 @@ interface Body {
 }
 
 export class PeriodWrites {
-  readonly writes: Write[] = []
+  readonly writes: PeriodWrite[] = []
   /** The writes of the period outside the prefix, and how many of those are under /sys/ and /deployments/. */
   readonly outside = { all: 0, system: 0, deployments: 0 }
   /** The places where log time went back. */
@@ -85,16 +85,16 @@ export class PeriodWrites {
   readonly standingWrites: StandingWrite[] = []
   /** The log index of the first entry that is not older than the period. */
   firstIndex = Infinity
-  readonly #scope: Scope
-  readonly #changes = new Map<string, Write>()
-  readonly #causes = new Map<string, readonly Cause[]>()
+  readonly #scope: EvidenceScope
+  readonly #changes = new Map<string, PeriodWrite>()
+  readonly #causes = new Map<string, readonly WriteCause[]>()
   /** The requests to end a change early, with the log index of each. */
   readonly #endRequests = new Map<string, ReadonlyMap<string, number>>()
   readonly #ended = new Set<string>()
   #previous: LeafFields | null = null
   #hasBegun = false
 
-  constructor(scope: Scope) {
+  constructor(scope: EvidenceScope) {
     this.#scope = scope
   }
 
@@ -139,7 +139,7 @@ export class PeriodWrites {
     const event = end ? 'end' : events[leaf.type as keyof typeof events]
     const changeId = changeOf(leaf)
     const isOfChange = leaf.subj.startsWith('change/')
-    const write: Write = {
+    const write: PeriodWrite = {
       event,
       changeId,
       isOfChange,
@@ -157,7 +157,7 @@ export class PeriodWrites {
 
   #noteCause(leaf: LeafFields): void {
     const { person = '', decision, trigger, parts = [] }: Body = leaf.body
-    const note = (cause: Cause): void => {
+    const note = (cause: WriteCause): void => {
       this.#causes.set(changeOf(leaf), [...(this.#causes.get(changeOf(leaf)) ?? []), cause])
     }
     // The comment is the only part that a request for a rollback can have.
@@ -174,7 +174,7 @@ export class PeriodWrites {
   }
 
   /** The leaf that closes a change as ENDED comes before that of its writes. Too few requests end nothing. */
-  #endIn(leaf: LeafFields): Act | undefined {
+  #endIn(leaf: LeafFields): PeriodAct | undefined {
     if (leaf.type !== 'rolled_back' || !this.#ended.has(changeOf(leaf))) return undefined
     const requests = [...(this.#endRequests.get(changeOf(leaf)) ?? [])]
     const isEarly = requests.some(([, index]) => index === leaf.ri)
@@ -205,6 +205,6 @@ export function changeOf({ body, subj }: LeafFields): string {
   return (body as Body).changeId ?? subj.replace(/^change\//, '')
 }
 
-function actOf({ ts, body }: LeafFields): Act {
+function actOf({ ts, body }: LeafFields): PeriodAct {
   return { at: ts, by: (body as Body).counted?.map(({ person }) => person) ?? [] }
 }

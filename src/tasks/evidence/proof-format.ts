@@ -6,8 +6,8 @@ import { makeFrontier, type Frontier } from '../../core/audit/index.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { isObject } from '../../base/unknown-json.js'
 import { fromBase64, type JsonObject } from '../../core/signing/index.js'
-import { signedTreeIn, type SignedTree } from './checkpoints.js'
-import { isPrefix, type Scope } from './scope.js'
+import { signedTreeIn, type EvidenceTree } from './checkpoints.js'
+import { isPrefix, type EvidenceScope } from './scope.js'
 
 export const evidenceFormat = 'countersign.evidence.v2'
 
@@ -26,7 +26,7 @@ export const buildName = (version: string, commit: string): string => `${version
 
 export const noReceipt = 'null'
 
-export interface Head extends Scope {
+export interface ProofHead extends EvidenceScope {
   readonly format: typeof evidenceFormat | typeof wholeChangesFormat
   /** The build that worded the list and the report. */
   readonly version: string
@@ -45,10 +45,10 @@ export interface Head extends Scope {
   readonly redactions?: readonly string[]
 }
 
-export interface OpenedHead extends Head {
+export interface OpenedHead extends ProofHead {
   /** The rows show only paths under this prefix. */
   readonly shownPrefix: string
-  readonly signed: SignedTree
+  readonly signed: EvidenceTree
   readonly frontier: Frontier
 }
 
@@ -79,7 +79,7 @@ export function parseHead(line: string): OpenedHead | null {
   const frontier = makeFrontier(BigInt(first), hashes)
   const signed = signedTreeIn(checkpoint)
   const shownPrefix = head['format'] === wholeChangesFormat ? '/' : prefix
-  return frontier && signed && { ...(head as unknown as Head), shownPrefix, signed, frontier }
+  return frontier && signed && { ...(head as unknown as ProofHead), shownPrefix, signed, frontier }
 }
 
 export function objectIn(line: string): Readonly<Record<string, unknown>> | null {

@@ -3,10 +3,10 @@ import { shortOrigin } from '../../core/audit/index.js'
 import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import { escapeLine } from '../../domain/wording/index.js'
-import type { Evidence } from './check-proof.js'
+import type { CheckedEvidence } from './check-proof.js'
 import { evidenceFiles } from './proof-format.js'
-import { isRoutine, type Row } from './rows.js'
-import { periodText, type Scope } from './scope.js'
+import { isRoutine, type EvidenceRow } from './rows.js'
+import { periodText, type EvidenceScope } from './scope.js'
 import { standingText } from '../../domain/governance/index.js'
 import type { StandingRow } from './standing-approvals.js'
 
@@ -15,9 +15,9 @@ export const goesAround =
 
 export const proofReveals = `${evidenceFiles.proof} has every event of the cluster from just before the period up to the checkpoint, with the values of all paths, restricted ones too. Sealed values stay encrypted.`
 
-export function totalsOf({ rows }: Evidence): readonly (readonly [string, number])[] {
+export function totalsOf({ rows }: CheckedEvidence): readonly (readonly [string, number])[] {
   const changes = rows.filter(({ event }) => event === 'change')
-  const count = (test: (row: Row) => boolean): number => changes.filter(test).length
+  const count = (test: (row: EvidenceRow) => boolean): number => changes.filter(test).length
   const routine = [
     ['Under a standing approval', count(({ standing }) => standing !== undefined)],
     ['Temporary', count(({ lasts }) => lasts !== undefined)],
@@ -41,7 +41,7 @@ export function cautionsOf({
   lacksStanding,
   redacted,
   hasProof,
-}: Evidence): readonly string[] {
+}: CheckedEvidence): readonly string[] {
   const missing = rows.filter(({ receipt }) => receipt === 'missing').length
   const restored = (at: number): string =>
     `This log begins at ${timeText(at)}, with a restore or an upgrade. Earlier changes, and changes that a restore lost, are not in it.`
@@ -80,7 +80,7 @@ th { border-color: #111 } th:first-child { width: 28% } th:nth-child(4) { width:
 @media screen and (max-width: 45rem) { thead { display: none } tr, td { display: block; border: 0 } tr { padding: .5em 0; border-top: 1px solid #bbb } td { padding: .1em 0 } }`
 
 /** Yields one line at a time. */
-export function* reportLines(evidence: Evidence): Generator<string> {
+export function* reportLines(evidence: CheckedEvidence): Generator<string> {
   const { scope, origin, signedAt, rows } = evidence
   const title = html(`Changes under ${scope.prefix}`)
   const totals = totalsOf(evidence).map(([name, n]) => `<div><dt>${name}</dt><dd>${n}</dd></div>`)
@@ -111,7 +111,7 @@ export function* reportLines(evidence: Evidence): Generator<string> {
 }
 
 /** Returns the command for an auditor, whose machine has no cluster folder. */
-export function verifyCommand(scope: Scope): string {
+export function verifyCommand(scope: EvidenceScope): string {
   const iso = (ms: number): string => timeText(ms).replace(' ', 'T')
   // A period that begins with a restore begins within a second, and the option takes whole ones.
   const since = iso(Math.ceil(scope.since / 1000) * 1000)
@@ -119,7 +119,15 @@ export function verifyCommand(scope: Scope): string {
   return `countersign audit verify FOLDER --genesis genesis.json --prefix ${scope.prefix} --since ${since}${until}`
 }
 
-function proofSection({ scope, origin, first, size, root, signedAt, outside }: Evidence): string[] {
+function proofSection({
+  scope,
+  origin,
+  first,
+  size,
+  root,
+  signedAt,
+  outside,
+}: CheckedEvidence): string[] {
   return [
     '<h2>How to verify that the list is complete</h2>',
     `<p>This page proves nothing by itself. Put it in one folder with ${evidenceFiles.csv} and ${evidenceFiles.proof}, get genesis.json from a source that you trust, and run this offline:</p>`,
@@ -132,7 +140,7 @@ function proofSection({ scope, origin, first, size, root, signedAt, outside }: E
   ]
 }
 
-function sourceSection({ origin, first, size, root, signedAt }: Evidence): string[] {
+function sourceSection({ origin, first, size, root, signedAt }: CheckedEvidence): string[] {
   return [
     '<h2>Where the list comes from</h2>',
     `<p>The export made it from leaves ${first} to ${size - 1} of the audit log, and checked them and each row's receipt. These files cannot prove that. To verify the list yourself, ask for an export with the proof, which reveals all paths.</p><ul>`,
@@ -172,7 +180,7 @@ const timeFact = (label: string, ms: number | null): string =>
 /** The report names a few paths of a row. The CSV has them all. */
 const pathsShown = 4
 
-function rowLine(row: Row): string {
+function rowLine(row: EvidenceRow): string {
   const { event, paths, ticket } = row
   const more = paths.length > pathsShown ? ` and ${paths.length - pathsShown} more` : ''
   const title = row.receipt === 'missing' ? '(no receipt)' : row.title
@@ -210,8 +218,8 @@ function rowLine(row: Row): string {
   return `<tr>${cells.map((lines) => `<td>${lines.filter(Boolean).join('<br>')}</td>`).join('')}</tr>`
 }
 
-function aftermathOf({ ratification, ratified, rolledBack, rollsBack }: Row): string[] {
-  const act = ({ at, by }: NonNullable<Row['ratified']>): string =>
+function aftermathOf({ ratification, ratified, rolledBack, rollsBack }: EvidenceRow): string[] {
+  const act = ({ at, by }: NonNullable<EvidenceRow['ratified']>): string =>
     `${timeText(at).slice(0, -1)}${by.length === 0 ? '' : ` by ${by.join(', ')}`}`
   const other = rolledBack?.changeId
   return [

@@ -11,7 +11,7 @@ import { differenceLine } from '../../domain/review/index.js'
 import { escapeLine } from '../../domain/wording/index.js'
 import { openParts } from '../../domain/changes/index.js'
 import { writtenAt, type WrittenContent } from '../../domain/differences/index.js'
-import type { Write } from './period-writes.js'
+import type { PeriodWrite } from './period-writes.js'
 import { Redactions } from './redactions.js'
 import { isUnder } from './scope.js'
 import type { StandingRow } from './standing-approvals.js'
@@ -23,8 +23,8 @@ const rememberedLengthMax = 2048
 const reasonMissing = '(signed, but not in the proof)'
 
 /** A text is empty, and a time null, if it does not apply or the receipt is missing. */
-export interface Row extends Pick<
-  Write,
+export interface EvidenceRow extends Pick<
+  PeriodWrite,
   'event' | 'changeId' | 'leaf' | 'at' | 'ratified' | 'rolledBack' | 'ended'
 > {
   /** `none`: the nodes acted on a node, and no change has a receipt for that. */
@@ -94,7 +94,11 @@ export class RowMaker {
   }
 
   /** `receipt` must have been checked. */
-  rowOf(write: Write, receipt: Receipt | null, undone: ProvenRollback | null = null): Row {
+  rowOf(
+    write: PeriodWrite,
+    receipt: Receipt | null,
+    undone: ProvenRollback | null = null,
+  ): EvidenceRow {
     const listed = write.paths?.filter(this.#isShown) ?? null
     const bare = { ...bareRow({ ...write, paths: listed }), ...this.#standingOf(write) }
     if (receipt === null) return bare
@@ -102,7 +106,7 @@ export class RowMaker {
     const { index, counted } = receipt.leaf['body'] as unknown as Activated
     const record = (receipt.state.records[`change/${write.changeId}`] ?? {}) as ChangeRecord
     const rules = receipt.rules as unknown as readonly EffectiveRule[]
-    const row: Row = {
+    const row: EvidenceRow = {
       ...bare,
       receipt: 'included',
       paths: listed ?? unlistedPaths(write, body, receipt).filter(this.#isShown),
@@ -146,13 +150,13 @@ export class RowMaker {
 
   readonly #isShown = (path: string): boolean => isUnder(path, this.#prefix)
 
-  #standingOf({ standing: changeId }: Write): Pick<Row, 'standing'> {
+  #standingOf({ standing: changeId }: PeriodWrite): Pick<EvidenceRow, 'standing'> {
     if (changeId === undefined) return {}
     const { name = '(no receipt)', approvers = [] } = this.#standing.get(changeId) ?? {}
     return { standing: { name, changeId, approvers } }
   }
 
-  #reason({ event, causes }: Write, { rationaleDigest }: ProposeBody): string {
+  #reason({ event, causes }: PeriodWrite, { rationaleDigest }: ProposeBody): string {
     if (this.#reasons === undefined) return ''
     const textOf = (digest: string): string => {
       const text = this.#reasons?.get(digest)
@@ -170,7 +174,7 @@ export class RowMaker {
     { changeId, ops, base }: ProposeBody,
     { parts }: Receipt,
     revision: number,
-  ): Pick<Row, 'difference' | 'writes'> {
+  ): Pick<EvidenceRow, 'difference' | 'writes'> {
     const bases = new Map(base.map(({ path, modRevision }) => [path, modRevision]))
     const written = [...writtenAt(ops, openParts(parts))]
       .filter(([path]) => this.#isShown(path))
@@ -183,7 +187,10 @@ export class RowMaker {
   }
 
   /** Returns their difference, and remembers them as the old values of later rows. */
-  #noteWrites(written: readonly PathWrite[], revision: number): Pick<Row, 'difference' | 'writes'> {
+  #noteWrites(
+    written: readonly PathWrite[],
+    revision: number,
+  ): Pick<EvidenceRow, 'difference' | 'writes'> {
     const writes = written.map(({ path, content: after, previousModRevision }) => {
       const known = this.#values.get(path)
       const isKnown = known !== undefined && known.revision === previousModRevision
@@ -201,7 +208,7 @@ export class RowMaker {
 }
 
 function unlistedPaths(
-  { event, changeId }: Write,
+  { event, changeId }: PeriodWrite,
   { ops }: ProposeBody,
   { state }: Receipt,
 ): readonly string[] {
@@ -214,7 +221,7 @@ function unlistedPaths(
 
 const unknown: WrittenContent = { kind: 'missing', digest: '' }
 
-function bareRow(write: Write): Row {
+function bareRow(write: PeriodWrite): EvidenceRow {
   const { event, changeId, leaf, at, by, paths, tier, ratified, rolledBack, isOverdue } = write
   const isChange = event === 'change'
   return {
@@ -247,5 +254,5 @@ function bareRow(write: Write): Row {
 }
 
 /** A list without such rows looks as it did before they existed, so that other builds can still verify it. */
-export const isRoutine = ({ standing, lasts, event }: Row): boolean =>
+export const isRoutine = ({ standing, lasts, event }: EvidenceRow): boolean =>
   (standing ?? lasts) !== undefined || event === 'end'

@@ -3,7 +3,7 @@ import { isAtOrBelow, isPath } from '../../core/approval/index.js'
 import { usage } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
 
-export interface Scope {
+export interface EvidenceScope {
   /** The first millisecond of the period. */
   readonly since: number
   /** The first millisecond after the period, or null for a period that lasts up to the checkpoint. */
@@ -21,7 +21,7 @@ export interface ScopeTexts {
 const dayMs = 86_400_000
 
 /** Days are in UTC, so that an auditor elsewhere gets the same period. Both days belong to it. Throws USAGE. */
-export function parseScope({ since, until, prefix = '/' }: ScopeTexts): Scope {
+export function parseScope({ since, until, prefix = '/' }: ScopeTexts): EvidenceScope {
   if (since === undefined) {
     throw usage('The period has no start.', 'Give its first day, such as --since 2026-01-01.')
   }
@@ -66,14 +66,14 @@ export function isUnder(path: string, prefix: string): boolean {
 }
 
 /** `signedAt` is when the nodes cosigned the checkpoint. */
-export function periodText({ since, until }: Scope, signedAt: number): string {
+export function periodText({ since, until }: EvidenceScope, signedAt: number): string {
   const end =
     until === null ? `the checkpoint of ${timeText(signedAt)}` : `just before ${timeText(until)}`
   return `from ${timeText(since)} to ${end}`
 }
 
 /** Says what valid evidence covers. A period without an end gains changes, so its list is never called complete. */
-export function coveredText(scope: Scope, signedAt: number): string {
+export function coveredText(scope: EvidenceScope, signedAt: number): string {
   const listed = `under ${scope.prefix}, ${periodText(scope, signedAt)}.`
   return scope.until === null
     ? `Listed so far ${listed} Later changes are missing.`
@@ -81,7 +81,7 @@ export function coveredText(scope: Scope, signedAt: number): string {
 }
 
 /** Returns undefined unless the evidence ends before the end that was asked for. */
-export function unendedText(asked: Scope, made: Scope): string | undefined {
+export function unendedText(asked: EvidenceScope, made: EvidenceScope): string | undefined {
   return asked.until === null || made.until !== null
     ? undefined
     : `The log does not reach ${timeText(asked.until)} yet. Export the list again once the period has ended.`

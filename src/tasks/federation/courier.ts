@@ -42,11 +42,11 @@ import {
   renderExcerpt,
 } from '../../core/audit/receipt/index.js'
 import { decodePersonKey, type AsyncSigner } from '../../core/signing/index.js'
-import { readSigners, type Followed, type Route } from './followed.js'
+import { readSigners, type Followed, type FederationRoute } from './followed.js'
 import { findLocalWrites } from './local-writes.js'
 import type { Surveyed } from './surveyed.js'
 
-export interface Author {
+export interface CourierAuthor {
   readonly person: string
   readonly signer: AsyncSigner
   readonly nowMs: number
@@ -64,10 +64,10 @@ interface VerifiedOrigin {
  * ORIGIN_INVALID, ORIGIN_STALE, ORIGIN_TOO_EARLY, or the refusal of the nodes.
  */
 export async function takeStep(
-  route: Route,
+  route: FederationRoute,
   followed: Followed,
   surveyed: Surveyed,
-  author: Author,
+  author: CourierAuthor,
 ): Promise<ChangeSummary | undefined> {
   const { here, clusterId } = route
   const { person, signer } = author
@@ -86,7 +86,7 @@ export async function takeStep(
   return (await here.getChange(message.body.changeId)).value
 }
 
-function withdrawalComment({ name }: Route, { there, here, note }: Surveyed): string {
+function withdrawalComment({ name }: FederationRoute, { there, here, note }: Surveyed): string {
   if (there.state !== 'ACTIVE') return `Rolled back in ${name}`
   const why = here.isStranded === true ? 'a change that it depends on has ended here' : note
   return `Held back from ${name}: ${why ?? ''}`
@@ -94,7 +94,7 @@ function withdrawalComment({ name }: Route, { there, here, note }: Surveyed): st
 
 /** Returns the change that a step proposes, with its verified proof. Undefined if there is nothing to write. */
 export async function requestOfStep(
-  route: Route,
+  route: FederationRoute,
   followed: Followed,
   surveyed: Surveyed,
   nowMs: number,
@@ -116,10 +116,10 @@ export async function requestOfStep(
 
 /** Adds the stages of the local rules. It previews the result, because a refusal would be recorded at every attempt. */
 export async function composeAccepted(
-  { here, clusterId }: Route,
+  { here, clusterId }: FederationRoute,
   surveyed: Surveyed,
   request: ProposalRequest,
-  { person, signer }: Omit<Author, 'nowMs'>,
+  { person, signer }: Omit<CourierAuthor, 'nowMs'>,
 ): Promise<Composed<ProposeBody>> {
   const preview = (draft: Composed<ProposeBody>) => previewMessage(here, draft, signer)
   const { message } = await composeProposal(here, request, {
@@ -137,7 +137,7 @@ export async function composeAccepted(
 
 /** Fetches the proof of origin and verifies it as the local nodes will, so that a bad one is never sent. */
 async function fetchOrigin(
-  { name: from, there }: Route,
+  { name: from, there }: FederationRoute,
   { cluster, versions }: Followed,
   { there: { changeId, contentDigest }, time, next }: Surveyed,
   now: number,
@@ -173,7 +173,7 @@ async function fetchOrigin(
 const pathsOf = (ops: readonly { readonly path: string }[]): string[] => ops.map(({ path }) => path)
 
 async function carried(
-  route: Route,
+  route: FederationRoute,
   cluster: FederatedCluster,
   { there, note, adoption, dependsOn = [] }: Surveyed,
   { proven, parts, origin }: VerifiedOrigin,
@@ -199,7 +199,7 @@ async function carried(
 
 /** The proof has only the digest of the reason. */
 async function quoteReason(
-  { there, sourceId }: Route,
+  { there, sourceId }: FederationRoute,
   { carry }: FederatedCluster,
   { changeId, rationaleDigest }: ProposeBody,
   written: readonly string[],
@@ -244,6 +244,9 @@ function addUp(summaries: readonly RequestSummary[]): RequestSummary | undefined
 }
 
 /** Builds the change that restores the local values from before the carried change. */
-async function inverse({ here: { last } }: Surveyed, { here }: Route): Promise<ProposalRequest> {
+async function inverse(
+  { here: { last } }: Surveyed,
+  { here }: FederationRoute,
+): Promise<ProposalRequest> {
   return requestOfInverse(here, (await here.getChange(last?.changeId ?? '')).value)
 }

@@ -18,7 +18,7 @@ import { shortId } from '../../base/short-id.js'
 import { firstFew } from '../../base/wording.js'
 import { findPromotionTargets } from '../../client/changes/index.js'
 import type { ChangeSummary, HistoryView } from '../../domain/queries/index.js'
-import type { Route } from './followed.js'
+import type { FederationRoute } from './followed.js'
 import { isAlive, proposalsOf } from './proposals.js'
 import { isSameValue } from './standing.js'
 
@@ -35,7 +35,7 @@ export interface Dependencies {
 export type IsSettled = (path: Path, write: HistoryView) => Promise<boolean>
 
 interface Context {
-  readonly route: Route
+  readonly route: FederationRoute
   readonly carry: FederatedCluster['carry']
   readonly change: ChangeSummary
   readonly isSettled: IsSettled
@@ -119,7 +119,10 @@ function placeOf({ carry }: Context, source: Path): Path {
   return pathHere(source, prefixes) ?? source
 }
 
-async function latestAt(client: Route['here'], path: Path): Promise<HistoryView | undefined> {
+async function latestAt(
+  client: FederationRoute['here'],
+  path: Path,
+): Promise<HistoryView | undefined> {
   return (await client.history(path, { limit: 1 })).value[0]
 }
 

@@ -6,16 +6,16 @@ import { distanceText } from '../../base/time-text.js'
 import { firstFew } from '../../base/wording.js'
 import type { Governance } from '../../client/changes/governed-documents.js'
 import { plainWords } from '../../domain/wording/index.js'
-import { composeAccepted, requestOfStep, type Author } from './courier.js'
+import { composeAccepted, requestOfStep, type CourierAuthor } from './courier.js'
 import { pathsNamedMax } from './dependencies.js'
-import type { Followed, Route } from './followed.js'
+import type { Followed, FederationRoute } from './followed.js'
 import { isPending, type Surveyed } from './surveyed.js'
 
-export interface Viewer {
+export interface FederationViewer {
   readonly nowMs: number
   readonly governance: Governance
   /** With the courier's key, the nodes are asked whether they would take a proposal. */
-  readonly courier?: Omit<Author, 'nowMs'> | undefined
+  readonly courier?: Omit<CourierAuthor, 'nowMs'> | undefined
 }
 
 const recentMax = 50
@@ -29,10 +29,10 @@ const notRunning = 'Check that the courier runs'
 
 /** Returns undefined if nothing is amiss: the change is in effect here, or its proposal only needs its approvals. */
 export async function explainChange(
-  route: Route,
+  route: FederationRoute,
   followed: Followed,
   surveyed: Surveyed,
-  viewer: Viewer,
+  viewer: FederationViewer,
 ): Promise<string | undefined> {
   const { next, dueAt = 0, there, note } = surveyed
   if (next === 'none') return explainRest(surveyed)
@@ -80,10 +80,10 @@ export function explainRest({
 
 /** Goes through the courier's step, and sends nothing but previews. */
 async function rehearse(
-  route: Route,
+  route: FederationRoute,
   followed: Followed,
   surveyed: Surveyed,
-  { nowMs, governance, courier }: Viewer,
+  { nowMs, governance, courier }: FederationViewer,
 ): Promise<string> {
   const request = await requestOfStep(route, followed, surveyed, nowMs)
   if (request === undefined) return 'it has nothing to write here'

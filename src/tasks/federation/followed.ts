@@ -13,7 +13,7 @@ import { copyKeyDescription } from '../../core/signing/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
 
 /** The clients for a followed cluster and for the local cluster. */
-export interface Route {
+export interface FederationRoute {
   /** The name of the followed cluster's federation document. */
   readonly name: string
   readonly clusterId: string
@@ -30,7 +30,7 @@ export interface Followed {
   readonly modRevision: number
 }
 
-export async function readFollowed({ here, name, sourceId }: Route): Promise<Followed> {
+export async function readFollowed({ here, name, sourceId }: FederationRoute): Promise<Followed> {
   const path = federationPath(name)
   const { value: writes } = await here.history(path)
   const versions = writes.map((write) => documentIn('federation', write))
@@ -75,7 +75,7 @@ export async function readSigners(client: CountersignClient): Promise<Signers> {
 
 /** Says where the document does not fit the cluster, and what to do. The texts are not escaped. */
 export async function findOutdated(
-  { name, there }: Route,
+  { name, there }: FederationRoute,
   { cluster }: Followed,
 ): Promise<readonly string[]> {
   const now = await readSigners(there)

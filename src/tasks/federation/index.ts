@@ -1,8 +1,8 @@
 /** Carries approved changes from a followed cluster into the local one. */
-export { takeStep, type Author } from './courier.js'
-export { explainChange, explainRest, withoutOldHistory, type Viewer } from './explain.js'
+export { takeStep, type CourierAuthor } from './courier.js'
+export { explainChange, explainRest, withoutOldHistory, type FederationViewer } from './explain.js'
 export { courierOps, describeCluster, followingOps, type FollowTerms } from './follow.js'
-export { findOutdated, readFollowed, type Followed, type Route } from './followed.js'
-export { Memory } from './memory.js'
+export { findOutdated, readFollowed, type Followed, type FederationRoute } from './followed.js'
+export { CourierMemory } from './memory.js'
 export { survey } from './survey.js'
 export type { Surveyed } from './surveyed.js'

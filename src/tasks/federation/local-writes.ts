@@ -2,7 +2,7 @@
 import type { FederatedCluster, Op, Path, ProposeBody } from '../../core/approval/index.js'
 import { readCurrent } from '../../client/api/index.js'
 import { carriedOps } from '../../core/state-machine/index.js'
-import type { Route } from './followed.js'
+import type { FederationRoute } from './followed.js'
 
 export interface LocalWrites {
   /** What the courier proposes. */
@@ -12,7 +12,7 @@ export interface LocalWrites {
 }
 
 export async function findLocalWrites(
-  { here }: Route,
+  { here }: FederationRoute,
   cluster: Pick<FederatedCluster, 'carry'>,
   body: ProposeBody,
 ): Promise<LocalWrites> {

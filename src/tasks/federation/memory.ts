@@ -4,7 +4,7 @@
  */
 import { epochPath, type Hex16, type Path } from '../../core/approval/index.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
-import type { Followed, Route } from './followed.js'
+import type { Followed, FederationRoute } from './followed.js'
 import { isPending, type Surveyed } from './surveyed.js'
 
 /** Under each prefix, this many changes are listed at every look. Older ones are listed again only after `relist`. */
@@ -18,7 +18,7 @@ interface Kept {
   readonly isOverwritten: boolean
 }
 
-export class Memory {
+export class CourierMemory {
   /** By prefix. */
   readonly #listed = new Map<Path, Map<Hex16, ChangeSummary>>()
   readonly #newest = new Map<Path, ReadonlySet<Hex16>>()
@@ -26,7 +26,7 @@ export class Memory {
   #basis = ''
 
   /** Forgets everything if the document has changed, or if a restore may have lost local proposals. */
-  async check({ here }: Route, { modRevision }: Followed): Promise<void> {
+  async check({ here }: FederationRoute, { modRevision }: Followed): Promise<void> {
     const [epoch] = (await here.history(epochPath, { limit: 1 })).value
     const basis = JSON.stringify([modRevision, epoch?.content])
     if (basis === this.#basis) return
@@ -42,7 +42,7 @@ export class Memory {
   }
 
   /** Returns the changes under a prefix that have taken effect there. */
-  async list({ there }: Route, prefix: Path): Promise<readonly ChangeSummary[]> {
+  async list({ there }: FederationRoute, prefix: Path): Promise<readonly ChangeSummary[]> {
     const read = async (most?: { readonly limit: number }): Promise<readonly ChangeSummary[]> =>
       (await there.listChanges({ states, prefix, ...most })).value
     const known = this.#listed.get(prefix) ?? new Map<Hex16, ChangeSummary>()

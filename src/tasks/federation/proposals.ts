@@ -12,7 +12,7 @@ import type { ChangeSummary, ChangeView } from '../../domain/queries/index.js'
 import { sha256OfText } from '../../core/signing/index.js'
 import { lookUpDerivedId } from '../../client/changes/index.js'
 import { openRevision } from '../../domain/changes/index.js'
-import type { Route } from './followed.js'
+import type { FederationRoute } from './followed.js'
 
 export interface Proposals {
   readonly last?: ChangeSummary | undefined
@@ -35,7 +35,7 @@ const pauseAfterWithdrawalMs: Ms = 10 * 60 * 1000
 
 /** `purpose` is hashed into the id, so its values must not change. */
 export async function proposalsOf(
-  { here, clusterId }: Route,
+  { here, clusterId }: FederationRoute,
   changeId: Hex16,
   purpose: 'carry' | 'take back',
 ): Promise<Proposals> {

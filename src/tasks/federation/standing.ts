@@ -17,7 +17,7 @@ import { adoptionIfKnown } from '../../client/changes/index.js'
 import { isSame } from '../../core/state-machine/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
 
-export interface Standing {
+export interface KeptValues {
   /** The latest writes at the paths that still have its values. */
   readonly kept: readonly HistoryView[]
   /** When its time began and ended. Absent while it must not be proposed. */
@@ -35,13 +35,13 @@ export interface Standing {
  * `change` lists only carried paths. `successor` is the first later change to one of them that is still active, apart
  * from the uses and temporary changes in `routine`, which never follow it here.
  */
-export async function findStanding(
+export async function findKeptValues(
   client: CountersignClient,
   { after }: FederatedCluster,
   { changeId, paths, activatedIndex = 0 }: ChangeSummary,
   successor: ChangeSummary | undefined,
   routine: ReadonlyMap<string, ChangeSummary>,
-): Promise<Standing> {
+): Promise<KeptValues> {
   const covering: ChangeSummary[] = []
   const writes = await mapInGroups(paths, async (path) => {
     const [last] = (await client.history(path, { limit: 1 })).value
@@ -86,7 +86,7 @@ export async function findStanding(
 export function findTrouble(
   { failed, reached, requests = [] }: Pick<Adoption, 'failed' | 'reached' | 'requests'>,
   applied: number | undefined,
-): Pick<Standing, 'note' | 'isTroubled'> | undefined {
+): Pick<KeptValues, 'note' | 'isTroubled'> | undefined {
   if (applied !== undefined && (reached - failed) * 100 < reached * applied)
     return { note: `unhealthy on ${failed} of ${reached} replicas there`, isTroubled: true }
   const worse = requests.find(({ finding }) => finding === 'raised' || finding === 'harmed')
@@ -97,7 +97,7 @@ export function findTrouble(
   return doubtful && { note: `the requests of ${doubtful.service} may do worse there` }
 }
 
-export function replacedBy(successor: ChangeSummary | undefined): Standing & { note: string } {
+export function replacedBy(successor: ChangeSummary | undefined): KeptValues & { note: string } {
   const by = successor === undefined ? 'a later change' : shortId(successor.changeId)
   return { kept: [], isReplaced: true, note: `replaced there by ${by}` }
 }

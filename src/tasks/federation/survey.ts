@@ -13,19 +13,19 @@ import {
   type Dependencies,
   type IsSettled,
 } from './dependencies.js'
-import type { Followed, Route } from './followed.js'
+import type { Followed, FederationRoute } from './followed.js'
 import { findLocalWrites, type LocalWrites } from './local-writes.js'
-import { Memory } from './memory.js'
+import { CourierMemory } from './memory.js'
 import { mayProposeAgain, noProposals, proposalsOf } from './proposals.js'
-import { findStanding, isSameValue, replacedBy, type Standing } from './standing.js'
-import type { NextStep, Surveyed } from './surveyed.js'
+import { findKeptValues, isSameValue, replacedBy, type KeptValues } from './standing.js'
+import type { FederationStep, Surveyed } from './surveyed.js'
 import { isWrittenAfter } from './write-order.js'
 
 /** Lists the followed cluster's changes in the order of their activation, each with its next step. */
 export async function survey(
-  route: Route,
+  route: FederationRoute,
   followed: Followed,
-  memory = new Memory(),
+  memory = new CourierMemory(),
 ): Promise<readonly Surveyed[]> {
   const { cluster } = followed
   const all: Surveyed[] = []
@@ -52,11 +52,11 @@ export async function survey(
       continue
     }
     const isActive = there.state === 'ACTIVE'
-    let standing: Standing = { kept: [] }
+    let standing: KeptValues = { kept: [] }
     if (isActive && (here.state === undefined || isOpen(here.state))) {
       if (isOverwritten) standing = replacedBy(successor)
       else if (there.kind === 'config')
-        standing = await findStanding(route.there, cluster, there, successor, routine)
+        standing = await findKeptValues(route.there, cluster, there, successor, routine)
       else standing = { kept: [], note: 'an emergency, which only people can propose here' }
     }
     const { time, isReplaced, isTroubled, kept } = standing
@@ -114,7 +114,7 @@ function withLaterWriters(changes: readonly ChangeSummary[]): readonly Succeeded
 }
 
 async function findProposals(
-  route: Route,
+  route: FederationRoute,
   { changeId, state }: ChangeSummary,
 ): Promise<Pick<Surveyed, 'here' | 'back'>> {
   return {
@@ -131,7 +131,7 @@ type Examined = Dependencies & { readonly writes?: LocalWrites }
 
 /** Keeps a change from being proposed before what it builds on. `all` is in the order of activation. */
 async function holdBack(
-  route: Route,
+  route: FederationRoute,
   { cluster: { carry } }: Followed,
   all: readonly Surveyed[],
   isSettled: IsSettled,
@@ -188,7 +188,7 @@ const setByHand = 'people have set its paths here themselves'
 
 /** A proposal must write something. So people are asked for such secrets without one, once all that they need is in effect. */
 async function explainEmpty(
-  { here }: Route,
+  { here }: FederationRoute,
   { lacking }: Surveyed,
   { secrets }: LocalWrites,
   dependsOn: readonly Hex16[],
@@ -219,9 +219,9 @@ const byActivation = (a: ChangeSummary, b: ChangeSummary): number =>
 
 /** Each change lists only its carried paths. A rollback shows in the state of its target. */
 async function listFollowed(
-  route: Route,
+  route: FederationRoute,
   { cluster, versions }: Followed,
-  memory: Memory,
+  memory: CourierMemory,
 ): Promise<readonly ChangeSummary[]> {
   const found = new Map<Hex16, ChangeSummary>()
   for (const { from } of cluster.carry) {
@@ -245,7 +245,7 @@ export interface ChangeStates {
   readonly back?: ChangeState | undefined
 }
 
-export function nextStep({ there, here, back }: ChangeStates): NextStep {
+export function nextStep({ there, here, back }: ChangeStates): FederationStep {
   if (there === 'ACTIVE') return mayProposeAgain(here) ? 'propose' : 'none'
   if (here !== undefined && isOpen(here)) return 'withdraw'
   if (there !== 'ROLLED_BACK') return 'none'

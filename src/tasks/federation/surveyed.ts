@@ -2,17 +2,17 @@
 import { isOpen, type Hex16, type Path } from '../../core/approval/index.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
 import type { Proposals } from './proposals.js'
-import type { Standing } from './standing.js'
+import type { KeptValues } from './standing.js'
 
 /** The local action that follows from a change's state in the other cluster. */
-export type NextStep = 'propose' | 'withdraw' | 'take-back' | 'none'
+export type FederationStep = 'propose' | 'withdraw' | 'take-back' | 'none'
 
-export interface Surveyed extends Standing {
+export interface Surveyed extends KeptValues {
   readonly there: ChangeSummary
   readonly here: Proposals
   /** The local proposals to roll the change back. */
   readonly back: Proposals
-  readonly next: NextStep
+  readonly next: FederationStep
   /** The earliest time for the `propose` step. */
   readonly dueAt?: number
   /** The local paths that wait for its values. People settle a path by writing it themselves. */

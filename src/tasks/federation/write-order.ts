@@ -7,14 +7,14 @@ import { CountersignError } from '../../base/errors.js'
 import { maxOf, minOf } from '../../base/lists.js'
 import type { HistoryView } from '../../domain/queries/index.js'
 import { featureLevelMax, messageLifeMs, type CountersignClient } from '../../client/api/index.js'
-import type { Route } from './followed.js'
+import type { FederationRoute } from './followed.js'
 
 /** If log time is older than this, a leader adds a Tick before a command. */
 const lagMs: Ms = 10_000
 
 /** One signer cannot make the local write seem later: the earliest signature counts here, and the latest there. */
 export async function isWrittenAfter(
-  { here, there }: Route,
+  { here, there }: FederationRoute,
   local: HistoryView,
   foreign: HistoryView,
 ): Promise<boolean> {

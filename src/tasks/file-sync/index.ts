@@ -9,7 +9,7 @@ export {
   type EarlierChange,
 } from './plan/earlier-imports.js'
 export { planImport, saveImport, type ImportPlan, type ImportRequest } from './plan/plan-import.js'
-export { leftOutLines, type LeftOut } from './read/read-folder.js'
+export { leftOutLines, type LeftOutFile } from './read/read-folder.js'
 export {
   changeOfPullRequest,
   findPullNumber,
@@ -34,7 +34,7 @@ export {
 } from './secrets/secrets.js'
 export { findCompared, findNamed } from './read/named-settings.js'
 export { opOf, splitImport } from './plan/split-import.js'
-export type { Choosing, Conflict, Side } from './compare/choose-sides.js'
+export type { Choosing, Conflict, SyncSide } from './compare/choose-sides.js'
 export {
   compareFiles,
   refuseUnreadable,

@@ -10,7 +10,7 @@ import {
   programText,
   whyMayNotAdd,
   type InvitationRecord,
-  type Terms,
+  type InvitationTerms,
 } from '../../client/api/invitations/index.js'
 import type { Governance } from '../../client/changes/governed-documents.js'
 import type { ClusterReads } from '../../client/changes/index.js'
@@ -22,7 +22,7 @@ export type RecordsQuery = { readonly id: string } | { readonly keyId: string }
 export function refuseInviter(
   { governed, standings }: Governance,
   inviter: string,
-  terms: Terms,
+  terms: InvitationTerms,
 ): void {
   const [author, key] = [governed.person(inviter), governed.key(terms.keyId)]
   const canSign =
@@ -48,7 +48,7 @@ export function subjectText({
   groups,
   program,
   replaces,
-}: Pick<Terms, 'adds' | 'id' | 'groups' | 'program' | 'replaces'>): string {
+}: Pick<InvitationTerms, 'adds' | 'id' | 'groups' | 'program' | 'replaces'>): string {
   const what = program === undefined ? '' : ` (${escapeLine(programText(program))})`
   const where = groups.length === 0 ? '' : ` in ${groups.join(', ')}`
   return {

@@ -2,8 +2,8 @@
 import {
   differentCommits,
   orderOf,
-  type Evidence,
-  type Order,
+  type OrderEvidence,
+  type VersionOrder,
 } from '../../domain/deployments/index.js'
 
 /** The job's working directory. It may be shallow, lack the commits that were pushed since, or be no clone at all. */
@@ -19,9 +19,9 @@ const ancestorsSignedMax = 20
 
 export async function compareVersions(
   clone: Clone,
-  one: Evidence,
-  other: Evidence,
-): Promise<Order> {
+  one: OrderEvidence,
+  other: OrderEvidence,
+): Promise<VersionOrder> {
   const signed = orderOf(one, other)
   const commits = differentCommits(one.build, other.build)
   if (signed !== 'unknown' || commits === undefined) return signed
@@ -39,8 +39,8 @@ export async function compareVersions(
  */
 export async function ancestorsToSign(
   clone: Clone,
-  own: Evidence,
-  others: readonly Evidence[],
+  own: OrderEvidence,
+  others: readonly OrderEvidence[],
 ): Promise<readonly string[]> {
   if (own.build.commit === undefined) return []
   const ancestors = [...(await clone.ancestorsOf(own.build.commit, ancestorsSignedMax))]

@@ -6,7 +6,7 @@ import { distanceText, timeText } from '../../base/time-text.js'
 import { checkNamedFile } from '../verify-log/index.js'
 import {
   checkReceiptAt,
-  type Claim,
+  type DeploymentClaim,
   type DeploymentApproval,
 } from '../../domain/deployments/index.js'
 
@@ -24,7 +24,7 @@ export interface VerifiedApproval extends DeploymentApproval {
 export function verifyApproval(
   receipt: { readonly name: string; readonly bytes: Uint8Array },
   { trust, level }: Trusted,
-  requested: Claim,
+  requested: DeploymentClaim,
 ): VerifiedApproval {
   const { report, failure } = checkNamedFile(receipt, trust, level)
   if (failure !== null) throw failure

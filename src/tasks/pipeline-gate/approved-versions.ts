@@ -21,8 +21,8 @@ import {
 } from '../../domain/deployments/index.js'
 import { releaseTargetAt } from '../../domain/kubernetes/index.js'
 import type { HistoryView } from '../../domain/queries/index.js'
-import type { Subject } from './subject.js'
-import { candidateOf, type Version, type Versions } from './versions.js'
+import type { GateSubject } from './subject.js'
+import { candidateOf, type GateVersion, type GateVersions } from './versions.js'
 
 export interface ApprovedVersion extends Contender {
   /** The change that approves it. */
@@ -40,10 +40,10 @@ const comparedMax = 10
 
 export class ApprovedVersions {
   readonly #client: CountersignClient
-  readonly #versions: Versions
-  readonly #subject: Subject
+  readonly #versions: GateVersions
+  readonly #subject: GateSubject
 
-  constructor(client: CountersignClient, versions: Versions, subject: Subject) {
+  constructor(client: CountersignClient, versions: GateVersions, subject: GateSubject) {
     this.#client = client
     this.#versions = versions
     this.#subject = subject
@@ -116,7 +116,7 @@ export class ApprovedVersions {
   async #findApproval(
     { path, modRevision }: Write,
     stored: Build,
-  ): Promise<{ readonly approving: Version; readonly asked: Version } | undefined> {
+  ): Promise<{ readonly approving: GateVersion; readonly asked: GateVersion } | undefined> {
     const query = { prefix: path, limit: originalsSearchedMax }
     const { value: rows } = await this.#client.listChanges(query)
     for (const row of rows) {
@@ -132,7 +132,7 @@ export class ApprovedVersions {
   }
 }
 
-function isRenewal({ opened: { body, rationale = '' } }: Version, path: Path): boolean {
+function isRenewal({ opened: { body, rationale = '' } }: GateVersion, path: Path): boolean {
   return releaseTargetAt(path) === null
     ? body.base.some((each) => each.path === path && each.modRevision > 0)
     : gateRequestIn(rationale) === 'renewal'

@@ -10,10 +10,10 @@ import type { CountersignClient, ClusterDirectory } from '../../client/api/index
 import { decodeReceiptFile, provenSigners, type Trust } from '../../core/audit/receipt/index.js'
 import { trustInFolder } from '../verify-log/index.js'
 import type { HistoryView } from '../../domain/queries/index.js'
-import type { Standing } from './subject.js'
+import type { ApprovalToConfirm } from './subject.js'
 
 export interface MajorityQuery {
-  readonly approvals: readonly Standing[]
+  readonly approvals: readonly ApprovalToConfirm[]
   /** Node ids, proven by a receipt. */
   readonly voters: readonly string[]
   /** These need no proof, because a node is identified by its certificate. */

@@ -10,9 +10,9 @@ import {
   checkDeployment,
   deploymentPath,
   deploymentValue,
-  type Claim,
+  type DeploymentClaim,
   type Deployment,
-  type Entry,
+  type DeploymentEntry,
 } from '../../domain/deployments/index.js'
 import { openRevision, type OpenedRevision } from '../../client/api/index.js'
 import {
@@ -25,7 +25,13 @@ import {
   withdrawalComment,
 } from '../../domain/changes/index.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../../domain/queries/index.js'
-import type { Approved, DeploymentStatus, GateIdentity, Obstacle, Unrequested } from './subject.js'
+import type {
+  ApprovedSubject,
+  DeploymentStatus,
+  GateIdentity,
+  GateObstacle,
+  Unrequested,
+} from './subject.js'
 
 export async function readStatus(
   identity: GateIdentity,
@@ -43,10 +49,13 @@ export async function readDigest(
   identity: GateIdentity,
   deployment: Deployment,
   expired: Revision,
-): Promise<{ readonly status: Approved | Unrequested; readonly changes: readonly ChangeView[] }> {
+): Promise<{
+  readonly status: ApprovedSubject | Unrequested
+  readonly changes: readonly ChangeView[]
+}> {
   const { client, clusterId } = identity
   const path = deploymentPath(deployment)
-  const check: Claim['check'] = (entry) => checkDeployment(entry, deployment)
+  const check: DeploymentClaim['check'] = (entry) => checkDeployment(entry, deployment)
   // List the changes first, so that one that becomes active between the two reads appears in the write.
   const { value: listed } = await client.listChanges({ prefix: path })
   const [write] = (await client.history(path, { limit: 1 })).value
@@ -86,7 +95,7 @@ export async function readDigest(
 }
 
 /** An approval with another summary of the plan blocks like a revocation. */
-function endOf(write: HistoryView, check: Claim['check']): Obstacle {
+function endOf(write: HistoryView, check: DeploymentClaim['check']): GateObstacle {
   const checked = check(write)
   const isOtherPlan = checked.kind === 'malformed' && approvedBy(write) !== null
   return { ...revocationIn(write), write, ...(isOtherPlan && { text: checked.why }) }
@@ -115,7 +124,7 @@ export function oldestAsking(
 export function objectionFor(
   { person }: Pick<GateIdentity, 'person'>,
   change: ChangeView,
-): Obstacle | null {
+): GateObstacle | null {
   const objection = objectionIn(change)
   const isOthers = person !== undefined && change.revisions[0]?.author !== person
   if (objection?.kind !== 'withdrawn') return objection
@@ -132,7 +141,7 @@ export async function vetoAgainst(
   write: HistoryView,
   summaries: readonly ChangeSummary[],
   { client, clusterId }: GateIdentity,
-  { path, check }: Pick<Claim, 'path' | 'check'>,
+  { path, check }: Pick<DeploymentClaim, 'path' | 'check'>,
 ): Promise<ChangeView | undefined> {
   const rejected = summaries.filter(
     ({ state, updatedIndex }) => state === 'REJECTED' && updatedIndex < write.modRevision,
@@ -180,7 +189,7 @@ export function asksFor(change: ChangeView, clusterId: Hex32, deployment: Deploy
 }
 
 /** Returns the value that a revision puts at the path, unless it is sealed or missing. */
-export function entryIn({ body, values }: OpenedRevision, path: Path): Entry | undefined {
+export function entryIn({ body, values }: OpenedRevision, path: Path): DeploymentEntry | undefined {
   const op = body.ops.find((each) => each.path === path)
   if (op?.action !== 'put' || 'sealed' in op) return undefined
   const value = 'value' in op ? op.value : values.get(op.detached.digest)

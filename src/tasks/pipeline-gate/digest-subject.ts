@@ -2,22 +2,22 @@
 import {
   checkDeployment,
   deploymentPath,
-  type Claim,
+  type DeploymentClaim,
   type Deployment,
   type DeploymentKey,
 } from '../../domain/deployments/index.js'
 import { revocationIn } from '../../domain/changes/index.js'
 import { asksFor, readStatus } from './deployment-status.js'
-import type { Subject } from './subject.js'
+import type { GateSubject } from './subject.js'
 import { planTitle, titleFor } from './titles.js'
 
-export function digestClaim(requested: DeploymentKey & Pick<Deployment, 'plan'>): Claim {
+export function digestClaim(requested: DeploymentKey & Pick<Deployment, 'plan'>): DeploymentClaim {
   const { target, digest } = requested
   const path = deploymentPath(requested)
   return { target, digest, path, check: (entry) => checkDeployment(entry, requested) }
 }
 
-export function digestSubject(deployment: Deployment, isNamed: boolean): Subject {
+export function digestSubject(deployment: Deployment, isNamed: boolean): GateSubject {
   const { plan } = deployment
   return {
     ...digestClaim(deployment),

@@ -47,17 +47,24 @@ import {
   findOvertaker,
   findStandIn,
 } from './outdated.js'
-import { changeIdFor, readRestrictedBasis, type IdBasis, type Proposal } from './proposal.js'
+import { changeIdFor, readRestrictedBasis, type IdBasis, type GateProposal } from './proposal.js'
 import { replaceOlder } from './replace-older.js'
-import type { Approved, GateIdentity, Obstacle, Standing, Subject, Unrequested } from './subject.js'
-import { Versions, type VersionContext } from './versions.js'
+import type {
+  ApprovedSubject,
+  GateIdentity,
+  GateObstacle,
+  ApprovalToConfirm,
+  GateSubject,
+  Unrequested,
+} from './subject.js'
+import { GateVersions, type VersionContext } from './versions.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { mayQuote, readRestrictions, Reasons } from '../../client/changes/index.js'
 
 export interface GateRequest extends Trusted {
-  readonly subject: Subject
+  readonly subject: GateSubject
   /** The subject for the target that follows. The gate proposes it too, and does not wait for it. */
-  readonly second?: Subject
+  readonly second?: GateSubject
   readonly waitMs: number
   /** Id prefixes of the rejected, withdrawn, revoked or superseded changes that `--again` overrides. */
   readonly again: readonly string[]
@@ -82,7 +89,7 @@ interface GateContext
   readonly signatory: () => Promise<Id>
   readonly nowMs: () => number
   /** Returns false if another proposal won the race. */
-  readonly propose: (proposal: Proposal) => Promise<boolean>
+  readonly propose: (proposal: GateProposal) => Promise<boolean>
   /** Revises a change whose standing approval no longer holds, so that it collects the usual approvals. */
   readonly fallBack: (change: ChangeView) => Promise<void>
   readonly clone: Clone
@@ -102,7 +109,7 @@ const pauseMs = { first: 100, most: 1000 }
 /** The poll after a lost race normally finds the winner. This many losses mean that ids are taken deliberately. */
 const racesMax = 16
 
-const obstacleCodes: Readonly<Record<Obstacle['kind'], ErrorCode>> = {
+const obstacleCodes: Readonly<Record<GateObstacle['kind'], ErrorCode>> = {
   rejected: 'DEPLOYMENT_REJECTED',
   withdrawn: 'DEPLOYMENT_WITHDRAWN',
   revoked: 'DEPLOYMENT_REVOKED',
@@ -120,7 +127,7 @@ export class Gate {
   #expired: Revision = 0
   /** The prefixes of `--again`, and the changes that are linked to those. */
   readonly #again: string[]
-  readonly #versions: Versions
+  readonly #versions: GateVersions
   readonly #approved: ApprovedVersions
   readonly #second: Gate | undefined
   /** True if `--again` has let the job go back at its first target, which then holds for this one too. */
@@ -129,7 +136,7 @@ export class Gate {
   constructor(
     context: GateContext,
     { second, ...request }: GateRequest,
-    versions = new Versions(context, second !== undefined, request.subject.isNamed),
+    versions = new GateVersions(context, second !== undefined, request.subject.isNamed),
   ) {
     this.#context = context
     this.#request = request
@@ -287,7 +294,7 @@ export class Gate {
     throw isOvertaken ? await this.#refused(all) : this.#lapsed(change)
   }
 
-  #isOverridden({ changeId, first }: Pick<Obstacle, 'changeId' | 'first'>): boolean {
+  #isOverridden({ changeId, first }: Pick<GateObstacle, 'changeId' | 'first'>): boolean {
     return this.#again.some((prefix) => changeId.startsWith(prefix) || first?.startsWith(prefix))
   }
 
@@ -325,7 +332,7 @@ export class Gate {
   async #place(
     status: Unrequested,
     given: Hex16 | undefined,
-  ): Promise<{ readonly obstacles: readonly Obstacle[]; readonly first: Hex16 | undefined }> {
+  ): Promise<{ readonly obstacles: readonly GateObstacle[]; readonly first: Hex16 | undefined }> {
     const { client } = this.#context
     const { attempt, obstacles } = status
     // A job that runs only its second gate again must not get around staging.
@@ -348,11 +355,11 @@ export class Gate {
 
   /** Adds a newer version, unless the job is stopped anyway or goes back on purpose. Answering a rejection does not say that. */
   async #withNewer(
-    obstacles: readonly Obstacle[],
+    obstacles: readonly GateObstacle[],
     status: Unrequested,
     first: Hex16 | undefined,
     author?: Id,
-  ): Promise<readonly Obstacle[]> {
+  ): Promise<readonly GateObstacle[]> {
     const isSettled = obstacles.some(
       (each) => each.kind === 'superseded' || !this.#isOverridden(each),
     )
@@ -362,7 +369,10 @@ export class Gate {
     return newer === null ? obstacles : [...obstacles, newer]
   }
 
-  async #askedSince(status: Unrequested, first: Hex16 | undefined): Promise<readonly Obstacle[]> {
+  async #askedSince(
+    status: Unrequested,
+    first: Hex16 | undefined,
+  ): Promise<readonly GateObstacle[]> {
     if (status.isRenewal) return []
     const { clone, signatory } = this.#context
     const own = candidateFor(status, await signatory(), first)
@@ -400,7 +410,7 @@ export class Gate {
     changeId,
     revision,
     needs,
-  }: Approved): Promise<GateResult | { readonly tooOld: string }> {
+  }: ApprovedSubject): Promise<GateResult | { readonly tooOld: string }> {
     const { client } = this.#context
     const { subject, level, trust, maxAgeMs } = this.#request
     const receipt = await client.receipt(changeId, { level, lineage: asksForLineage(trust) })
@@ -423,9 +433,12 @@ export class Gate {
     if (this.#second) this.#second.#goesBack = true
   }
 
-  async #confirm({ receipt, approval }: GateResult, needs: readonly Standing[]): Promise<void> {
+  async #confirm(
+    { receipt, approval }: GateResult,
+    needs: readonly ApprovalToConfirm[],
+  ): Promise<void> {
     const { path, check, endedBy } = this.#request.subject
-    const holds: Standing['holds'] = (write) => check(write).kind === 'approved'
+    const holds: ApprovalToConfirm['holds'] = (write) => check(write).kind === 'approved'
     const { client, cluster, dial, timeoutMs, signal } = this.#context
     const dissent = await askMajority({
       approvals: [{ path, revision: approval.revision, holds }, ...needs],
@@ -444,9 +457,9 @@ export class Gate {
 
   /** Adds why each approval was ended. A change of the paths `quotedAt` must not reveal a restricted reason. */
   async #explained(
-    obstacles: readonly Obstacle[],
+    obstacles: readonly GateObstacle[],
     quotedAt?: readonly Path[],
-  ): Promise<readonly Obstacle[]> {
+  ): Promise<readonly GateObstacle[]> {
     const { client, clusterId } = this.#context
     const reasons = new Reasons(client, clusterId)
     return mapInGroups(obstacles, async (obstacle) => {
@@ -459,10 +472,10 @@ export class Gate {
   }
 
   /** The first obstacle that `--again` does not name gives the code. */
-  async #refused(found: readonly Obstacle[]): Promise<CountersignError> {
+  async #refused(found: readonly GateObstacle[]): Promise<CountersignError> {
     const obstacles = await this.#explained(found)
     const { kind, changeId, ownName } = (obstacles.find((each) => !this.#isOverridden(each)) ??
-      obstacles[0]) as Obstacle
+      obstacles[0]) as GateObstacle
     const ended = obstacles.find(({ isOfFirst }) => isOfFirst)
     // The first gate knows a revocation by the change that made it.
     const named = ended?.write ? [...obstacles, ended.write] : obstacles

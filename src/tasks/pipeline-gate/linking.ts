@@ -2,12 +2,12 @@
 import { badInput } from '../../base/failures.js'
 import { deploymentPath, shortDigest } from '../../domain/deployments/index.js'
 import { readCurrent, type CountersignClient } from '../../client/api/index.js'
-import type { Subject } from './subject.js'
+import type { GateSubject } from './subject.js'
 
 export async function refuseUntriedImages(
   client: CountersignClient,
-  first: Subject,
-  second: Subject,
+  first: GateSubject,
+  second: GateSubject,
 ): Promise<void> {
   const tried = new Set(first.images.map(({ digest }) => digest))
   const others = second.images.filter(({ digest }) => !tried.has(digest))

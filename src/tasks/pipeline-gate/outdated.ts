@@ -18,15 +18,15 @@ import {
   differentCommits,
   whyOvertaken,
   type Build,
-  type Evidence,
-  type Order,
+  type OrderEvidence,
+  type VersionOrder,
 } from '../../domain/deployments/index.js'
 import { revocationIn } from '../../domain/changes/index.js'
 import { compareVersions, type Clone } from './ancestry.js'
 import type { ApprovedVersions, ApprovedVersion } from './approved-versions.js'
 import { entryIn, objectionFor } from './deployment-status.js'
-import type { GateIdentity, Obstacle, Unrequested } from './subject.js'
-import type { Candidate, Version, Versions } from './versions.js'
+import type { GateIdentity, GateObstacle, Unrequested } from './subject.js'
+import type { VersionCandidate, GateVersion, GateVersions } from './versions.js'
 
 const waits = 'A newer version waits'
 const overtakenTexts = {
@@ -39,7 +39,7 @@ export function candidateFor(
   { writes }: Unrequested,
   person: Id,
   first: Hex16 | undefined,
-): Candidate {
+): VersionCandidate {
   const ops = writes.map(({ path, value }) => ({ action: 'put', path, value }) as const)
   const build = buildIn(writes[0]?.value)
   const evidence = { build, ancestors: [], goesBack: false, openedIndex: Infinity }
@@ -48,11 +48,11 @@ export function candidateFor(
 
 /** Finds a version that is known to be newer than one that is about to be proposed. */
 export async function findNewer(
-  versions: Versions,
+  versions: GateVersions,
   approved: ApprovedVersions,
   clone: Clone,
-  own: Candidate,
-): Promise<Obstacle | null> {
+  own: VersionCandidate,
+): Promise<GateObstacle | null> {
   for (const rival of await versions.rivals(own, openStates))
     if ((await compareVersions(clone, own, rival)) === 'older')
       return supersededBy(rival.change, waits)
@@ -64,14 +64,14 @@ export async function findNewer(
 
 /** An old job that runs again may build another digest. That must not count as a later proposal than those that wait. */
 export async function findAskedSince(
-  versions: Versions,
+  versions: GateVersions,
   clone: Clone,
-  own: Candidate,
+  own: VersionCandidate,
   attempt: Hex16 | undefined,
-): Promise<Obstacle | null> {
+): Promise<GateObstacle | null> {
   const [rival] = await versions.rivals(own, openStates)
   if (rival === undefined || (await compareVersions(clone, own, rival)) !== 'unknown') return null
-  const earlier: Version[] = []
+  const earlier: GateVersion[] = []
   for (const id of [own.first, attempt]) if (id !== undefined) earlier.push(await versions.read(id))
   if (differentCommits(own.build, rival.build) !== undefined)
     for (const one of await versions.list(own))
@@ -89,7 +89,7 @@ export async function findOvertaker(
   approved: ApprovedVersions,
   clone: Clone,
   revision: Revision,
-): Promise<Obstacle | null> {
+): Promise<GateObstacle | null> {
   const own = await approved.own(revision)
   if (own === undefined) return null
   for (const other of await approved.others(own)) {
@@ -103,9 +103,9 @@ export async function findOvertaker(
 /** Returns undefined for a variant of the image, unless their commits show an order. */
 async function orderBeside(
   clone: Clone,
-  own: Evidence,
+  own: OrderEvidence,
   { version }: ApprovedVersion,
-): Promise<Order | undefined> {
+): Promise<VersionOrder | undefined> {
   const order = await compareVersions(clone, own, version)
   if (!areVariants(own.build.name ?? '', version.build.name ?? '')) return order
   return order !== 'unknown' && differentCommits(own.build, version.build) ? order : undefined
@@ -115,7 +115,7 @@ function overtakenBy(
   { changeId, first, where, version }: ApprovedVersion,
   why: keyof typeof overtakenTexts,
   { name = '' }: Build,
-): Obstacle {
+): GateObstacle {
   return {
     kind: 'superseded',
     changeId,
@@ -148,7 +148,7 @@ export async function findStandIn(
   return writers.find(({ kind }) => kind === 'emergency')?.changeId
 }
 
-function supersededBy({ changeId, title }: ChangeSummary, what: string): Obstacle {
+function supersededBy({ changeId, title }: ChangeSummary, what: string): GateObstacle {
   const text = `${what}, in change ${shortId(changeId)}: "${title}".`
   return { kind: 'superseded', changeId, text }
 }
@@ -157,9 +157,9 @@ function supersededBy({ changeId, title }: ChangeSummary, what: string): Obstacl
 export async function findEndOfFirst(
   client: CountersignClient,
   changeId: Hex16,
-): Promise<Obstacle | null> {
+): Promise<GateObstacle | null> {
   const { value: first } = await client.getChange(changeId)
-  const ended = ({ text, ...rest }: Omit<Obstacle, 'changeId'>): Obstacle => ({
+  const ended = ({ text, ...rest }: Omit<GateObstacle, 'changeId'>): GateObstacle => ({
     ...rest,
     isOfFirst: true,
     changeId,

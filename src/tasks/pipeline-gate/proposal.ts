@@ -14,11 +14,11 @@ import {
   type ComposedChange,
 } from '../../client/changes/index.js'
 import { signAsync, type CountersignClient } from '../../client/api/index.js'
-import type { Subject, Unrequested } from './subject.js'
+import type { GateSubject, Unrequested } from './subject.js'
 
-export interface Proposal extends Unrequested {
+export interface GateProposal extends Unrequested {
   readonly changeId: Hex16
-  readonly subject: Subject
+  readonly subject: GateSubject
   /** The change that it follows. */
   readonly first: Hex16 | undefined
   /** Ancestors of its commit, as the job's clone shows them. */
@@ -54,7 +54,7 @@ export function changeIdFor(
   return sha256Hex(encodeCanonical(named)).slice(0, 32)
 }
 
-export type IdBasis = Pick<Subject, 'path' | 'name'> & Pick<Unrequested, 'newest'>
+export type IdBasis = Pick<GateSubject, 'path' | 'name'> & Pick<Unrequested, 'newest'>
 
 /**
  * Ids are public, and one that follows from a digest confirms a guess at it. So the id of a restricted deployment follows
@@ -62,7 +62,7 @@ export type IdBasis = Pick<Subject, 'path' | 'name'> & Pick<Unrequested, 'newest
  */
 export async function readRestrictedBasis(
   client: Pick<CountersignClient, 'list' | 'listChanges'>,
-  { path }: Pick<Subject, 'path'>,
+  { path }: Pick<GateSubject, 'path'>,
 ): Promise<IdBasis | null> {
   if (!isRestrictedBy(await readRestrictions(client), path)) return null
   const target = path.slice(0, path.lastIndexOf('/') + 1)
@@ -73,7 +73,7 @@ export async function readRestrictedBasis(
 /** Returns null if a path was written since the gate read it. */
 export async function composeDeployment(
   client: CountersignClient,
-  proposal: Proposal,
+  proposal: GateProposal,
   { reasons, ...terms }: Terms,
   author: Author,
 ): Promise<ComposedChange | null> {

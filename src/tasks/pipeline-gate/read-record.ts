@@ -11,7 +11,7 @@ import {
   recordOf,
   releaseRows,
   releasesOf,
-  type Evidence,
+  type OrderEvidence,
   type RecordedDeployment,
   type TargetReleases,
 } from '../../domain/deployments/index.js'
@@ -81,7 +81,7 @@ async function readEvidence(
   prefix: Path,
   by: DeployingChange,
   local: boolean,
-): Promise<Evidence | undefined> {
+): Promise<OrderEvidence | undefined> {
   const query = { prefix, local, limit: originalsSearchedMax }
   const rows = by.kind === 'emergency' ? (await client.listChanges(query)).value : []
   const { changeId } = originalAmong(rows, by) ?? by

@@ -11,7 +11,7 @@ import {
   imagesOfRelease,
   releaseDigest,
   shortDigest,
-  type Claim,
+  type DeploymentClaim,
   type Deployment,
 } from '../../domain/deployments/index.js'
 import { openRevision, type CountersignClient } from '../../client/api/index.js'
@@ -26,20 +26,20 @@ import {
   revisionOf,
   vetoAgainst,
 } from './deployment-status.js'
-import type { DeploymentStatus, GateIdentity, Obstacle, Subject } from './subject.js'
+import type { DeploymentStatus, GateIdentity, GateObstacle, GateSubject } from './subject.js'
 import { titleFor } from './titles.js'
 
-export function releaseClaim(release: Release): Claim {
+export function releaseClaim(release: Release): DeploymentClaim {
   const key = { target: release.target, digest: releaseDigest(release) }
   return { ...key, path: releasePath(key.target), check: (entry) => checkRelease(entry, key) }
 }
 
-interface Asked extends Claim {
+interface Asked extends DeploymentClaim {
   readonly release: Release
   readonly images: readonly Deployment[]
 }
 
-export function releaseSubject(release: Release): Subject {
+export function releaseSubject(release: Release): GateSubject {
   const claim = releaseClaim(release)
   const asked = { ...claim, release, images: imagesOfRelease(release) }
   return {
@@ -160,7 +160,7 @@ async function readStatus(
 /** Returns the changes for this release that were never activated, and are open or were closed after `since`. */
 async function attemptsAt(
   { client, clusterId }: GateIdentity,
-  { path, check }: Claim,
+  { path, check }: DeploymentClaim,
   summaries: readonly ChangeSummary[],
   since: Revision,
 ): Promise<readonly ChangeView[]> {
@@ -184,9 +184,9 @@ interface Past {
 /** Finds that this release was current once, or was asked for before the one that is current now. */
 async function supersession(
   { client }: GateIdentity,
-  { path, check }: Claim,
+  { path, check }: DeploymentClaim,
   { write, changes, summaries }: Past,
-): Promise<{ readonly obstacle: Obstacle; readonly approvedAt: Revision } | null> {
+): Promise<{ readonly obstacle: GateObstacle; readonly approvedAt: Revision } | null> {
   const { value: writes } = await client.history(path, {
     limit: deploymentLimits.releasesSearchedMax,
   })
@@ -205,7 +205,7 @@ async function supersession(
 }
 
 /** Says how `write` ended the release of the change `changeId`. */
-function endOf(write: HistoryView, changeId: Hex16): Obstacle {
+function endOf(write: HistoryView, changeId: Hex16): GateObstacle {
   const what = `This release (change ${shortId(changeId)})`
   if (write.author === '') {
     return {
@@ -238,7 +238,10 @@ function asksFor(change: ChangeView, clusterId: Hex32, { path, check, images }: 
   )
 }
 
-async function stagesLeft(client: CountersignClient, { path }: Claim): Promise<readonly string[]> {
+async function stagesLeft(
+  client: CountersignClient,
+  { path }: DeploymentClaim,
+): Promise<readonly string[]> {
   const { value } = await client.history(path, { limit: 1 })
   const { rollout, changeId = '' } = value[0] ?? {}
   if (rollout === undefined || rollout.stage + 1 >= rollout.stages) return []

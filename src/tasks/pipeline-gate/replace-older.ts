@@ -2,17 +2,17 @@
 import { openStates } from '../../core/approval/index.js'
 import { unorderedText } from '../../domain/deployments/words/index.js'
 import { compareVersions, type Clone } from './ancestry.js'
-import type { Version, Versions } from './versions.js'
+import type { GateVersion, GateVersions } from './versions.js'
 
 /** Returns sentences for the job's log. They are not escaped. */
 export async function replaceOlder(
-  versions: Versions,
+  versions: GateVersions,
   clone: Clone,
-  own: Version,
+  own: GateVersion,
 ): Promise<readonly string[]> {
   // One that has its approvals goes on, or nothing would arrive while commits come faster than they stand.
-  const givesWay = ({ change }: Version): boolean => change.state === 'OPEN'
-  const older: Version[] = []
+  const givesWay = ({ change }: GateVersion): boolean => change.state === 'OPEN'
+  const older: GateVersion[] = []
   const warnings: string[] = []
   for (const rival of await versions.rivalsOf(own, openStates)) {
     const { changeId } = rival.change

@@ -1,12 +1,12 @@
 /** What a gate is asked to have approved. The gate's flow is the same for each kind: a digest or a release. */
 import type { Hex16, Hex32, Id, Path, Revision } from '../../core/approval/index.js'
-import { type Claim, type Deployment } from '../../domain/deployments/index.js'
+import { type DeploymentClaim, type Deployment } from '../../domain/deployments/index.js'
 import type { CountersignClient } from '../../client/api/index.js'
 import type { Objection } from '../../domain/changes/index.js'
 import type { Json } from '../../core/signing/index.js'
 import type { ChangeView, HistoryView } from '../../domain/queries/index.js'
 
-export interface Subject extends Claim {
+export interface GateSubject extends DeploymentClaim {
   /** The default title of its change. */
   readonly title: string
   /** With the path, it goes into the id of the change. It is the same in all runs of a job. */
@@ -20,7 +20,7 @@ export interface Subject extends Claim {
   /** Checks in the signed bytes that the change asks for this and does nothing else. */
   readonly asksFor: (change: ChangeView, clusterId: Hex32) => boolean
   /** Words a later write that ended the approval. */
-  readonly endedBy: (write: HistoryView, approving: Hex16) => Obstacle
+  readonly endedBy: (write: HistoryView, approving: Hex16) => GateObstacle
   /** Returns unescaped sentences for a job that passes. */
   readonly remarks?: (client: CountersignClient) => Promise<readonly string[]>
 }
@@ -33,7 +33,7 @@ export interface GateIdentity {
 }
 
 /** It blocks new proposals until `--again` names its change. */
-export interface Obstacle extends Omit<Objection, 'kind'> {
+export interface GateObstacle extends Omit<Objection, 'kind'> {
   readonly kind: Objection['kind'] | 'superseded' | 'lapsed'
   /** The write that ended an approval. Its reason is read only when the obstacle is reported. */
   readonly write?: HistoryView
@@ -46,26 +46,26 @@ export interface Obstacle extends Omit<Objection, 'kind'> {
 }
 
 /** An approval that a majority must confirm: each write of the path from `revision` on must pass `holds`. */
-export interface Standing {
+export interface ApprovalToConfirm {
   readonly path: Path
   readonly revision: Revision
   readonly holds: (write: HistoryView) => boolean
 }
 
 export type DeploymentStatus =
-  Approved | { readonly kind: 'asked'; readonly change: ChangeView } | Unrequested
+  ApprovedSubject | { readonly kind: 'asked'; readonly change: ChangeView } | Unrequested
 
-export interface Approved {
+export interface ApprovedSubject {
   readonly kind: 'approved'
   readonly changeId: Hex16
   readonly revision: Revision
   /** Other approvals that it needs, such as those of a release's images. */
-  readonly needs: readonly Standing[]
+  readonly needs: readonly ApprovalToConfirm[]
 }
 
 export interface Unrequested {
   readonly kind: 'unasked'
-  readonly obstacles: readonly Obstacle[]
+  readonly obstacles: readonly GateObstacle[]
   /** The newest change on the path, in any state. */
   readonly newest: Hex16 | null
   /** The latest change that asked for the same in vain. */

@@ -22,7 +22,7 @@ import {
   areDifferentBuilds,
   evidenceIn,
   versionKey,
-  type Evidence,
+  type OrderEvidence,
 } from '../../domain/deployments/index.js'
 import { groupLinked } from '../../domain/promotions/index.js'
 
@@ -33,7 +33,7 @@ export interface VersionContext {
   readonly withdraw: (change: ChangeView, comment: string) => Promise<boolean>
 }
 
-export interface Version extends Evidence {
+export interface GateVersion extends OrderEvidence {
   readonly change: ChangeView
   readonly opened: OpenedRevision
   /** When its job first asked. For the second of two linked changes, that was with the first. */
@@ -43,12 +43,12 @@ export interface Version extends Evidence {
 type Proposed = Pick<ProposeBody, 'ops' | 'base'> & { readonly person: Id }
 
 /** A version that is proposed, or is about to be. */
-export interface Candidate extends Proposed, Evidence {
+export interface VersionCandidate extends Proposed, OrderEvidence {
   /** The change that it follows. */
   readonly first: Hex16 | undefined
 }
 
-export function candidateOf({ opened: { body }, ...version }: Version): Candidate {
+export function candidateOf({ opened: { body }, ...version }: GateVersion): VersionCandidate {
   const { person, ops, base } = body
   return { ...version, person, ops, base, first: firstOf(body) }
 }
@@ -59,7 +59,7 @@ const versionsReadMax = 30
 const withoutDigest = (path = ''): string => path.replace(/(?<=\/)sha256-[^/]+$/, '')
 const prefixOf = ({ ops }: Pick<Proposed, 'ops'>): string => withoutDigest(ops[0]?.path)
 
-export class Versions {
+export class GateVersions {
   readonly #context: VersionContext
   /** The command has `--then`. */
   readonly isLinking: boolean
@@ -71,7 +71,7 @@ export class Versions {
     this.isLinking = isLinking
   }
 
-  async read(changeId: Hex16): Promise<Version> {
+  async read(changeId: Hex16): Promise<GateVersion> {
     const { client, clusterId } = this.#context
     const { value: change } = await client.getChange(changeId)
     const opened = openRevision(change, { clusterId })
@@ -87,7 +87,7 @@ export class Versions {
     own: Proposed,
     states: readonly ChangeState[] = [],
     isWanted: (row: ChangeSummary) => boolean = () => true,
-  ): Promise<readonly Version[]> {
+  ): Promise<readonly GateVersion[]> {
     const { client } = this.#context
     const key = versionKey(own)
     if (key === undefined || !this.#isNamed) return []
@@ -106,10 +106,10 @@ export class Versions {
 
   /** As `list`, but only those that compete with this proposal. */
   async rivals(
-    own: Candidate,
+    own: VersionCandidate,
     states: readonly ChangeState[],
     isWanted?: (row: ChangeSummary) => boolean,
-  ): Promise<readonly Version[]> {
+  ): Promise<readonly GateVersion[]> {
     if (this.isLinking || own.first !== undefined) return this.list(own, states, isWanted)
     // Scripts have always been able to let several digests wait, so only what is plainly another version competes.
     const { commit, name = '' } = own.build
@@ -119,12 +119,12 @@ export class Versions {
     )
   }
 
-  rivalsOf(own: Version, states: readonly ChangeState[]): Promise<readonly Version[]> {
+  rivalsOf(own: GateVersion, states: readonly ChangeState[]): Promise<readonly GateVersion[]> {
     return this.rivals(candidateOf(own), states, (row) => row.changeId !== own.change.changeId)
   }
 
   /** Withdraws these versions, with the changes that follow them. Returns a sentence for each. */
-  async replace(older: readonly Version[], newer: Hex16): Promise<readonly string[]> {
+  async replace(older: readonly GateVersion[], newer: Hex16): Promise<readonly string[]> {
     const comment = replacedComment(newer)
     const said: string[] = []
     for (const { change } of older) {

@@ -9,12 +9,12 @@ import { jsonBytes, decodeLeniently } from '../../base/text.js'
 import type { Json, Signer } from '../../core/signing/index.js'
 import type { ClusterDirectory } from '../../client/api/index.js'
 import { badInput } from '../../base/failures.js'
-import { Fields, readDocument } from '../../domain/formats/index.js'
+import { DocumentFields, readDocument } from '../../domain/formats/index.js'
 import { generateSigner } from '../../core/signing/key-file.js'
 import { decodeKeyRequest, makeKeyRequest, type KeyRequest } from './key-request.js'
 import { authorityOf } from './authority.js'
 import { createFolder, exists, refuseExisting, writeFileSynced } from '../../base/durable-files.js'
-import { memberOf, writeEnrolment, type Member } from './enrolment.js'
+import { memberOf, writeEnrolment, type EnrolledMember } from './enrolment.js'
 import { detectorOf, detectorsGroup } from './genesis.js'
 import {
   certifyRequest,
@@ -101,7 +101,7 @@ const memberFile = 'member.json'
 const analyserRequestFile = 'analyser.key-request.json'
 const detectorRequestFile = 'detector.key-request.json'
 
-export interface ServiceRequests {
+export interface AddedNodeRequests {
   readonly analyser: KeyRequest
   readonly detector: KeyRequest
 }
@@ -128,7 +128,7 @@ export async function serviceRequests(
 }
 
 /** Reads the requests that `addedNode` has written into a node's folder. */
-export async function readServiceRequests(folder: string): Promise<ServiceRequests> {
+export async function readServiceRequests(folder: string): Promise<AddedNodeRequests> {
   const read = async (name: string): Promise<KeyRequest> => {
     const file = path.join(folder, name)
     return decodeKeyRequest(await readDocument(file), file)
@@ -148,7 +148,7 @@ export function serviceSteps(id: string, person: string, folder: string): string
 
 export function joiningNodeFile(
   request: Pick<AddedNodeRequest, 'place' | 'listen' | 'dataLater'> & {
-    readonly members: readonly Member[]
+    readonly members: readonly EnrolledMember[]
   },
   self: GenesisNode,
 ): object {
@@ -167,7 +167,7 @@ export function joiningNodeFile(
 async function resumeEarlierRun(request: AddedNodeRequest): Promise<GenesisNode> {
   const { folder, place, role } = request
   const file = path.join(folder, memberFile)
-  const fields = new Fields(JSON.parse(decodeLeniently(await readFile(file))) as Json, file)
+  const fields = new DocumentFields(JSON.parse(decodeLeniently(await readFile(file))) as Json, file)
   const made: GenesisNode = {
     id: fields.text('id'),
     owner: fields.text('owner'),

@@ -29,7 +29,7 @@ import { decodeLeniently } from '../../base/text.js'
 import { badInput, readFailure } from '../../base/failures.js'
 import type { ClusterDirectory } from '../../client/api/index.js'
 
-export interface Authority {
+export interface CertificateAuthority {
   readonly certificate: X509Certificate
   /** All trusted CAs in PEM, during a CA rotation. If absent, only this CA is trusted. */
   readonly trusted?: string
@@ -51,7 +51,7 @@ export interface PemPair {
 export async function makeAuthority(
   clusterName: string,
   { wallMs, validForMs = 10 * yearMs }: { readonly wallMs: number; readonly validForMs?: number },
-): Promise<Authority> {
+): Promise<CertificateAuthority> {
   const keys = await makeKeys()
   const validity = {
     // Backdated, because the clocks of the cluster's machines may differ.
@@ -74,13 +74,16 @@ export async function makeAuthority(
 }
 
 /** Issues a key and a certificate for `<nodeId>.node` and `names`. Without `validity`, it expires with the CA. */
-export function issueNodeCertificate(authority: Authority, node: IssuedNode): Promise<PemPair> {
+export function issueNodeCertificate(
+  authority: CertificateAuthority,
+  node: IssuedNode,
+): Promise<PemPair> {
   return issue(authority, subjectOf(node))
 }
 
 /** Issues a certificate (PEM) for a key that the node keeps. `spki` is DER. */
 export async function certifyNodeKey(
-  authority: Authority,
+  authority: CertificateAuthority,
   node: IssuedNode,
   spki: Uint8Array,
 ): Promise<string> {
@@ -109,7 +112,7 @@ interface Issued {
 
 /** Issues a server-only certificate, as for an edge. Nodes do not accept its holder as a peer. */
 export function issueServerCertificate(
-  authority: Authority,
+  authority: CertificateAuthority,
   names: readonly string[],
   validity?: Validity,
 ): Promise<PemPair> {
@@ -117,14 +120,14 @@ export function issueServerCertificate(
   return issue(authority, { commonName: 'edge', names, uses, ...(validity && { validity }) })
 }
 
-async function issue(authority: Authority, subject: Subject): Promise<PemPair> {
+async function issue(authority: CertificateAuthority, subject: Subject): Promise<PemPair> {
   const keys = await makeKeys()
   const certificate = await certify(authority, subject, keys.publicKey)
   return { certificate, privateKey: await privateKeyPem(keys) }
 }
 
 async function certify(
-  authority: Authority,
+  authority: CertificateAuthority,
   { commonName, names, uses, validity = authority.validity }: Subject,
   publicKey: webcrypto.CryptoKey,
 ): Promise<string> {
@@ -152,7 +155,7 @@ async function certify(
   return pemOf(certificate)
 }
 
-export async function authorityPem(authority: Authority): Promise<PemPair> {
+export async function authorityPem(authority: CertificateAuthority): Promise<PemPair> {
   return {
     certificate: pemOf(authority.certificate),
     privateKey: await privateKeyPem(authority.keys),
@@ -160,7 +163,7 @@ export async function authorityPem(authority: Authority): Promise<PemPair> {
 }
 
 /** Loads the CA among those in `pem.certificate` that matches the private key. Returns null if none does. */
-export async function readAuthority(pem: PemPair): Promise<Authority | null> {
+export async function readAuthority(pem: PemPair): Promise<CertificateAuthority | null> {
   const key = createPrivateKey(pem.privateKey)
   const own = certificatesIn(pem.certificate).find((each) => each.checkPrivateKey(key))
   if (own === undefined) return null
@@ -208,7 +211,10 @@ export function defaultCaKeyFile(directory: string): string {
 export const newCaKeyName = 'ca.new.key.pem'
 
 /** Loads a cluster's CA from its folder and the separately stored key (PEM). Throws INPUT_INVALID. */
-export async function authorityOf(cluster: ClusterDirectory, keyFile: string): Promise<Authority> {
+export async function authorityOf(
+  cluster: ClusterDirectory,
+  keyFile: string,
+): Promise<CertificateAuthority> {
   const privateKey = await readFile(keyFile)
     .then(decodeLeniently)
     .catch((error: unknown) => {

@@ -4,7 +4,7 @@
  * - cluster.json, genesis.json, ca.pem: the files that a client needs.
  * - .gitignore: keeps everything but those out of a repository.
  * - ca.key.pem: the CA's private key.
- * - reporter.key.pem: the key with which units and edges report, if a rule waits for their reports.
+ * - reporter.key.pem: the key with which replicas and edges report, if a rule waits for their reports.
  * - people/<person>.key.pem: people's keys, only in the example cluster.
  * - nodes/<id>/: each node's configuration, keys and data. These may be placed elsewhere, such as on volumes.
  * - nodes/<id>/example-keys/: lets the page act as the people, only in an example cluster on loopback.
@@ -35,7 +35,7 @@ import {
   certifyNodeKey,
   issueNodeCertificate,
   makeAuthority,
-  type Authority,
+  type CertificateAuthority,
 } from './authority.js'
 import {
   beginDraft,
@@ -44,7 +44,7 @@ import {
   syncFolder,
   writeFileSynced,
   writePrivateFile,
-  type Draft,
+  type FileDraft,
 } from '../../base/durable-files.js'
 import { lacksReporter, reporterId, withReporter } from './default-rollouts.js'
 import { enrolmentFileOf, writeEnrolment } from './enrolment.js'
@@ -146,7 +146,7 @@ export async function createCluster(request: CreateClusterRequest): Promise<Crea
 
   const humans = genesis.people.filter(({ kind }) => kind === 'human').map(({ id }) => id)
   const humanKeys = new Map([...request.peopleKeys].filter(([id]) => humans.includes(id)))
-  const drafts: Draft[] = []
+  const drafts: FileDraft[] = []
   const placed: string[] = []
   try {
     const main = await beginDraft(request.directory, notCommitted)
@@ -214,7 +214,7 @@ type NewNode = { readonly place: NodeEndpoints } & (
 
 /** Issues the certificate (PEM) for a node's request. Only the holder of the CA key can add further names. */
 export function certifyRequest(
-  authority: Authority,
+  authority: CertificateAuthority,
   request: NodeRequest,
   alsoNames: readonly string[],
 ): Promise<string> {
@@ -279,7 +279,7 @@ export function nodeDocument(
 }
 
 export interface NodeFolder {
-  readonly authority: Authority
+  readonly authority: CertificateAuthority
   readonly genesisBytes: Uint8Array
   readonly clusterId: string
   readonly id: string

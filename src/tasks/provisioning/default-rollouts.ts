@@ -2,7 +2,7 @@
 import { reportersGroup, type Line, type PersonKey, type Rule } from '../../core/approval/index.js'
 import { detectorsGroup, withPeople, type GenesisPlan } from './genesis.js'
 
-/** The service with whose key units and edges report. */
+/** The service with whose key replicas and edges report. */
 export const reporterId = 'reporter'
 
 export interface RolloutChoices {
@@ -33,7 +33,7 @@ export const usualStages = [
 
 export const usualBake = { for: '15m', overlap: 'allow' } as const
 
-/** Nodes sign for the units that report over plain HTTP. */
+/** Nodes sign for the replicas that report over plain HTTP. */
 export const usualReports = { from: [reportersGroup], relays: [detectorsGroup] }
 
 /** No policy lets one service act alone, so the detector of a single node cannot. */

@@ -7,7 +7,7 @@ import path from 'node:path'
 import type { GenesisNode } from '../../core/approval/index.js'
 import { certificatesIn } from '../../base/certificates.js'
 import type { ClusterNode } from '../../client/api/index.js'
-import { Fields, readDocument } from '../../domain/formats/index.js'
+import { DocumentFields, readDocument } from '../../domain/formats/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
@@ -19,7 +19,7 @@ import {
   type NodeEndpoints,
 } from './node-addresses.js'
 
-export type Member = Pick<GenesisNode, 'id' | 'address' | 'incarnation' | 'nodeKey'>
+export type EnrolledMember = Pick<GenesisNode, 'id' | 'address' | 'incarnation' | 'nodeKey'>
 
 export interface Enrolment {
   readonly place: NodeEndpoints
@@ -29,7 +29,7 @@ export interface Enrolment {
   readonly ca: string
   readonly certificate: string
   /** The members that a node not in genesis dials until it learns the membership from the log. */
-  readonly members: readonly Member[]
+  readonly members: readonly EnrolledMember[]
   /** Set if the node starts from the data directory that `restore finish` writes. */
   readonly restored?: true
 }
@@ -38,7 +38,7 @@ export function enrolmentFileOf(directory: string, id: string): string {
   return path.join(directory, 'enrolments', `${id}.enrolment.json`)
 }
 
-export function memberOf({ id, address, incarnation, nodeKey }: Member): Member {
+export function memberOf({ id, address, incarnation, nodeKey }: EnrolledMember): EnrolledMember {
   return { id, address, incarnation, nodeKey }
 }
 
@@ -60,7 +60,7 @@ export async function readEnrolment(file: string): Promise<Enrolment> {
 
 /** `file` names the document in errors. */
 export function decodeEnrolment(document: Json, file: string): Enrolment {
-  const fields = new Fields(document, file)
+  const fields = new DocumentFields(document, file)
   if (fields.any('format') !== 1 || !fields.has('certificate')) {
     throw badInput(
       `${file} is not the enrolment of a node.`,
@@ -74,7 +74,7 @@ export function decodeEnrolment(document: Json, file: string): Enrolment {
     ca: fields.text('ca'),
     certificate: fields.text('certificate'),
     members: fields.list('members').map((item) => {
-      const member = new Fields(item, fields.place('members'))
+      const member = new DocumentFields(item, fields.place('members'))
       return {
         id: member.text('id'),
         address: member.text('address'),
@@ -98,14 +98,14 @@ export async function enrolledClusterNode(
   return (await exists(file)) ? clusterNodeOf((await readEnrolment(file)).place) : null
 }
 
-export interface Certified {
+export interface CertifiedMember {
   /** The public key as SPKI DER. */
   readonly tlsKey: Uint8Array
   readonly subjectAltName: string | undefined
 }
 
 /** Returns the key and names certified for a node that keeps its own keys, or null if it has no enrolment. */
-export async function certifiedFor(directory: string, id: string): Promise<Certified | null> {
+export async function certifiedFor(directory: string, id: string): Promise<CertifiedMember | null> {
   const file = enrolmentFileOf(directory, id)
   if (!(await exists(file))) return null
   const [own] = certificatesIn((await readEnrolment(file)).certificate)

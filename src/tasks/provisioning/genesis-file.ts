@@ -12,7 +12,12 @@ import {
   type KeyDescription,
 } from '../../core/signing/index.js'
 import { readPublicKeyLine } from '../../core/signing/ssh/index.js'
-import { Fields, readDocument, readTextFile, policyAsSigned } from '../../domain/formats/index.js'
+import {
+  DocumentFields,
+  readDocument,
+  readTextFile,
+  policyAsSigned,
+} from '../../domain/formats/index.js'
 import { badInput } from '../../base/failures.js'
 import { withAccounts } from './accounts.js'
 import { decodeKeyRequest, descriptionIn, type KeyRequest } from './key-request.js'
@@ -24,7 +29,7 @@ export async function readGenesisPlan(file: string): Promise<GenesisPlan> {
 
 /** Files that the document names are resolved relative to `folder`. */
 export async function genesisPlanIn(document: Json, folder: string): Promise<GenesisPlan> {
-  const fields = new Fields(document, '')
+  const fields = new DocumentFields(document, '')
   let people = fields.list('people').map(person)
   const keys: PersonKey[] = []
   for (const [index, item] of fields.list('keys').entries()) {
@@ -34,7 +39,7 @@ export async function genesisPlanIn(document: Json, folder: string): Promise<Gen
       one.id === found.person ? withAccounts(one, [...(one.accounts ?? []), ...accounts]) : one,
     )
   }
-  const minimum = new Fields(fields.any('floor'), 'floor')
+  const minimum = new DocumentFields(fields.any('floor'), 'floor')
   const limits = fields.mappingOrNone('limits')
   const defaults = fields.mappingOrNone('defaults')
   const founding: GenesisPlan = {
@@ -75,7 +80,7 @@ export async function genesisPlanIn(document: Json, folder: string): Promise<Gen
 }
 
 function person(item: Json, index: number): Person {
-  const fields = new Fields(item, `people[${index}]`)
+  const fields = new DocumentFields(item, `people[${index}]`)
   const kind = oneOf(fields, 'kind', ['human', 'agent', 'service'])
   const quota = fields.mappingOrNone('quota')
   const scope = fields.texts('scope').sort()
@@ -103,7 +108,7 @@ async function key(
   folder: string,
   people: readonly Person[],
 ): Promise<PersonKey & { readonly accounts: readonly string[] }> {
-  const fields = new Fields(item, where)
+  const fields = new DocumentFields(item, where)
   const owner = fields.text('person')
   const file = fields.textOrNone('publicKeyFile')
   const written = file === undefined ? descriptionIn(fields, fields.text('publicKey')) : undefined
@@ -136,7 +141,7 @@ async function key(
 }
 
 function group(item: Json, index: number): GenesisPlan['groups'][number] {
-  const fields = new Fields(item, `groups[${index}]`)
+  const fields = new DocumentFields(item, `groups[${index}]`)
   const found = {
     name: fields.text('name'),
     purpose: fields.textOrNone('purpose') ?? fields.text('name'),
@@ -148,11 +153,11 @@ function group(item: Json, index: number): GenesisPlan['groups'][number] {
 
 /** Reads a mapping of names to documents or their file names. decodeGenesis validates each document later. */
 async function documents(
-  founding: Fields,
+  founding: DocumentFields,
   what: string,
   folder: string,
 ): Promise<readonly { readonly name: string; readonly document: Json | undefined }[]> {
-  const fields = new Fields(founding.any(what), what)
+  const fields = new DocumentFields(founding.any(what), what)
   const found: { name: string; document: Json | undefined }[] = []
   for (const name of fields.names()) {
     const given = fields.any(name)
@@ -166,7 +171,11 @@ async function documents(
   return found
 }
 
-function oneOf<Word extends string>(fields: Fields, name: string, words: readonly Word[]): Word {
+function oneOf<Word extends string>(
+  fields: DocumentFields,
+  name: string,
+  words: readonly Word[],
+): Word {
   const value = fields.text(name)
   const word = words.find((each) => each === value)
   if (word === undefined)

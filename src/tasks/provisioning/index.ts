@@ -6,7 +6,7 @@ export {
   enrolledNode,
   joiningNodeFile,
   readServiceRequests,
-  type ServiceRequests,
+  type AddedNodeRequests,
   serviceRequests,
   serviceSteps,
   type AddedNodeRequest,
@@ -21,7 +21,7 @@ export {
   makeAuthority,
   newCaKeyName,
   readAuthority,
-  type Authority,
+  type CertificateAuthority,
   type Validity,
 } from './authority.js'
 export {
@@ -38,15 +38,15 @@ export {
   readEnrolment,
   type Enrolment,
 } from './enrolment.js'
-export type { Answer } from './founding/answer.js'
-export { accountsOf, decodeArrival, type Arrival, type HandedIn } from './founding/arrival.js'
+export type { FoundingAnswer } from './founding/answer.js'
+export { accountsOf, decodeArrival, type Arrival, type FounderKeys } from './founding/arrival.js'
 export { reportDone, waitForCluster, type Destination } from './founding/caller.js'
 export { foundingLimits } from './founding/limits.js'
 export {
   listenForArrivals,
   newListenerIdentity,
   pinOf,
-  type Listener,
+  type FoundingListener,
   type ListenerIdentity,
 } from './founding/listener.js'
 export {

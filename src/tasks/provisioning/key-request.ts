@@ -20,7 +20,7 @@ import {
   type Json,
   type KeyDescription,
 } from '../../core/signing/index.js'
-import { Fields } from '../../domain/formats/index.js'
+import { DocumentFields } from '../../domain/formats/index.js'
 import { badInput, withAdvice } from '../../base/failures.js'
 import { readAccounts } from './accounts.js'
 import { requireLongestMessage } from './longest-message.js'
@@ -85,7 +85,7 @@ export function decodeKeyRequest(document: Json, file: string): KeyRequest {
 /** Each error names the file, because `init` reads several. */
 function fieldsOfRequest(document: Json, file: string): KeyRequest {
   try {
-    const fields = new Fields(document, '')
+    const fields = new DocumentFields(document, '')
     if (fields.whole('format') !== 1) throw badInput('format must be 1.')
     const request: KeyRequest = {
       format: 1,
@@ -108,7 +108,7 @@ function fieldsOfRequest(document: Json, file: string): KeyRequest {
 }
 
 /** Does not validate the fields, because `decodePersonKey` does. */
-export function descriptionIn(fields: Fields, publicKey: string): KeyDescription {
+export function descriptionIn(fields: DocumentFields, publicKey: string): KeyDescription {
   const [algorithm, authenticator] = [fields.any('algorithm'), fields.any('authenticator')]
   return {
     ...(algorithm !== undefined && { algorithm }),

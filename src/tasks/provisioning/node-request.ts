@@ -17,7 +17,7 @@ import {
   type JsonObject,
   type Signer,
 } from '../../core/signing/index.js'
-import { Fields, readDocument } from '../../domain/formats/index.js'
+import { DocumentFields, readDocument } from '../../domain/formats/index.js'
 import { badInput } from '../../base/failures.js'
 import {
   checkNodeEndpoints,
@@ -97,11 +97,11 @@ export function decodeNodeRequest(document: Json, file: string): NodeRequest {
       `${file} ${why}.`,
       "Use the file that `countersign key new --node` wrote on the node's machine, unchanged.",
     )
-  const fields = new Fields(document, file)
+  const fields = new DocumentFields(document, file)
   if (fields.any('format') !== 1 || !fields.has('proofs')) throw bad('is not the request of a node')
-  const keys = new Fields(fields.any('keys'), `${file}.keys`)
-  const proofs = new Fields(fields.any('proofs'), `${file}.proofs`)
-  const bytesIn = (from: Fields, name: string): Uint8Array => {
+  const keys = new DocumentFields(fields.any('keys'), `${file}.keys`)
+  const proofs = new DocumentFields(fields.any('proofs'), `${file}.proofs`)
+  const bytesIn = (from: DocumentFields, name: string): Uint8Array => {
     const bytes = fromBase64(from.text(name))
     if (bytes === null) throw bad(`has a damaged ${name} key or proof`)
     return bytes

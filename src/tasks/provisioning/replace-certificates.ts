@@ -11,7 +11,7 @@ import { readFailure } from '../../base/failures.js'
 import { pathTo, tlsHandshake } from '../../base/tls-handshake.js'
 import type { ClusterNode, StatusView } from '../../client/api/index.js'
 import { replaceWithDraft } from '../../base/replace-file.js'
-import type { Certified } from './enrolment.js'
+import type { CertifiedMember } from './enrolment.js'
 
 /** A node checks its certificate files every few seconds. */
 export const loadedWithinMs = 10_000
@@ -80,7 +80,7 @@ export interface CertificateFiles {
   /** Set if the node's folder is on another machine. The files are created here and must be copied there. */
   readonly copyTo?: string
   /** Set if the node made its own key and keeps it. */
-  readonly kept?: Certified
+  readonly kept?: CertifiedMember
 }
 
 export async function nodeCertificateFiles(

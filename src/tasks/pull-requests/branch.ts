@@ -9,7 +9,14 @@ import { shortId } from '../../base/short-id.js'
 import { escapeLine } from '../../domain/wording/index.js'
 import type { BranchEvent, PullRequest } from './forge/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
-import { activate, merged, notApproved, type Job, type Outcome, type Pipeline } from './job.js'
+import {
+  activate,
+  merged,
+  notApproved,
+  type PullRequestJob,
+  type JobOutcome,
+  type Pipeline,
+} from './job.js'
 import { Merges, type Merge } from './merges.js'
 import { PullRequestStatus } from './status.js'
 
@@ -116,7 +123,10 @@ class Results {
     this.#own = own?.number
   }
 
-  async settle(pull: PullRequest, step: (job: Job) => Promise<Outcome>): Promise<void> {
+  async settle(
+    pull: PullRequest,
+    step: (job: PullRequestJob) => Promise<JobOutcome>,
+  ): Promise<void> {
     const { access, dialog, forge, origin } = this.#pipeline
     const { number } = pull
     const status = new PullRequestStatus(access, dialog, forge, pull, origin.below)

@@ -57,20 +57,22 @@ export interface Pipeline extends JobRequest {
   readonly endMs: number
 }
 
-export interface Job extends Pipeline {
+export interface PullRequestJob extends Pipeline {
   readonly pull: PullRequest
   readonly origin: PullRequestOrigin
   readonly status: PullRequestStatus
 }
 
-export interface Outcome {
+export interface JobOutcome {
   readonly change?: ChangeView
   readonly text?: string
 }
 
-const late: Outcome = { text: 'nothing to do: the pull request has moved on since this job began' }
+const late: JobOutcome = {
+  text: 'nothing to do: the pull request has moved on since this job began',
+}
 
-export async function pushed(job: Job): Promise<Outcome> {
+export async function pushed(job: PullRequestJob): Promise<JobOutcome> {
   const { status, waitMs } = job
   const found = await follow(job, false)
   if (found.change === undefined) return found
@@ -88,7 +90,7 @@ export async function readPlan({ access, readTask }: Pipeline): Promise<ImportPl
 }
 
 /** The queue's files hold other pull requests too, and may never be merged. So this job signs nothing. */
-export async function queued(job: Job): Promise<Outcome> {
+export async function queued(job: PullRequestJob): Promise<JobOutcome> {
   const { access, origin, pull, status } = job
   const client = await access.client()
   const { latest } = await changeOfPullRequest(client, origin)
@@ -117,15 +119,15 @@ export async function queued(job: Job): Promise<Outcome> {
 
 /** The files must include the merge, because they are proposed if the change has other content. */
 export async function merged(
-  job: Job,
+  job: PullRequestJob,
   alsoMerged: readonly EarlierChange[] = [],
-): Promise<Outcome> {
+): Promise<JobOutcome> {
   const found = await follow(job, true, alsoMerged)
   return found.change === undefined ? found : activate(job, found.change)
 }
 
 /** Activates the revision that was compared with the merged files, once it is approved. */
-export async function activate(job: Job, compared: ChangeView): Promise<Outcome> {
+export async function activate(job: PullRequestJob, compared: ChangeView): Promise<JobOutcome> {
   const { access, dialog, status } = job
   const change = await approvalOf(job, compared)
   if (change.contentDigest !== compared.contentDigest) {
@@ -145,7 +147,12 @@ export async function activate(job: Job, compared: ChangeView): Promise<Outcome>
 }
 
 /** Closing needs no files, because the branch may be gone. */
-export async function closed({ access, dialog, origin, status }: Job): Promise<Outcome> {
+export async function closed({
+  access,
+  dialog,
+  origin,
+  status,
+}: PullRequestJob): Promise<JobOutcome> {
   const client = await access.client()
   return retryingConflicts(dialog, async () => {
     const { latest } = await changeOfPullRequest(client, origin)
@@ -164,10 +171,10 @@ export async function closed({ access, dialog, origin, status }: Job): Promise<O
 }
 
 async function follow(
-  { access, dialog, readTask, title, pull, origin, status }: Job,
+  { access, dialog, readTask, title, pull, origin, status }: PullRequestJob,
   isMerged: boolean,
   alsoMerged: readonly EarlierChange[] = [],
-): Promise<Outcome> {
+): Promise<JobOutcome> {
   const isLate = async (): Promise<boolean> => !isMerged && (await status.hasMovedOn('open'))
   // The files of a late job may be broken, which must not replace the comment on the newer ones.
   if (await isLate()) return late
@@ -188,7 +195,7 @@ const pauseMs = { first: 50, most: 2000 }
 
 /** With `--wait`, follows the revision until it is approved, closed or superseded, and keeps the status current. */
 async function approvalOf(
-  { access, dialog, endMs, status }: Job,
+  { access, dialog, endMs, status }: PullRequestJob,
   first: ChangeView,
 ): Promise<ChangeView> {
   const client = await access.client()

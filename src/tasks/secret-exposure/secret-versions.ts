@@ -7,7 +7,7 @@ import type { EntryView } from '../../domain/queries/index.js'
 import { openRevision } from '../../domain/changes/index.js'
 import type { ClusterReads } from '../../client/changes/index.js'
 
-export interface Version {
+export interface SecretVersion {
   readonly content: EntryView['content']
   /** The first who proposed this ciphertext. Absent for a plain value, and if the history does not name anybody. */
   readonly sealer?: { readonly by: Id; readonly at: Ms }
@@ -15,13 +15,13 @@ export interface Version {
   readonly deleted: readonly Path[]
 }
 
-export interface Versions {
-  readonly versions: readonly Version[]
+export interface SecretHistory {
+  readonly versions: readonly SecretVersion[]
   /** False if some of the history is restricted, or did not arrive. */
   readonly isComplete: boolean
 }
 
-interface Proposed extends Version {
+interface Proposed extends SecretVersion {
   readonly path: Path
   readonly index: number
 }
@@ -37,7 +37,7 @@ export class SecretVersions {
   readonly #client: HistoryClient
   readonly #clusterId: Hex32
   readonly #read: { readonly signal: AbortSignal }
-  readonly #paths = new Map<Path, Promise<Versions>>()
+  readonly #paths = new Map<Path, Promise<SecretHistory>>()
   readonly #changes = new Map<Hex16, Promise<readonly Proposed[] | undefined>>()
 
   constructor(client: HistoryClient, clusterId: Hex32, signal: AbortSignal) {
@@ -46,13 +46,13 @@ export class SecretVersions {
     this.#read = { signal }
   }
 
-  at(path: Path): Promise<Versions> {
+  at(path: Path): Promise<SecretHistory> {
     const found = this.#paths.get(path) ?? this.#readPath(path)
     this.#paths.set(path, found)
     return found
   }
 
-  async #readPath(path: Path): Promise<Versions> {
+  async #readPath(path: Path): Promise<SecretHistory> {
     const [history, listed] = await Promise.all([
       this.#client.history(path, this.#read).catch(ignoreFailure),
       // A withdrawn change counts too, because somebody else can propose its ciphertext again.

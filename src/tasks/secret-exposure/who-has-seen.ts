@@ -21,8 +21,8 @@ import {
   pathsAtOnce,
   SecretVersions,
   type HistoryClient,
-  type Version,
-  type Versions,
+  type SecretVersion,
+  type SecretHistory,
 } from './secret-versions.js'
 
 export interface Exposure {
@@ -77,9 +77,9 @@ async function readRelated(
   history: SecretVersions,
   start: Path,
   namesakes: ReadonlyMap<string, readonly Path[]>,
-): Promise<Versions> {
+): Promise<SecretHistory> {
   const related = new Set([start])
-  const versions: Version[] = []
+  const versions: SecretVersion[] = []
   let isComplete = true
   for (const path of related) {
     const own = await history.at(path)
@@ -101,7 +101,7 @@ async function readRelated(
 }
 
 /** A renamed service keeps its identity, and a service with a new identity keeps its name. */
-function keysOf({ content }: Version): readonly string[] {
+function keysOf({ content }: SecretVersion): readonly string[] {
   if (content.kind !== 'sealed') return []
   const services = readSealedFor(content)
   return services?.flatMap(({ service, mark }) => [service, mark]) ?? [content.keyReference]
@@ -112,13 +112,13 @@ const servicesOf = (sealed: SealedContent): readonly Id[] =>
 
 function compareVersions(
   secret: SealedContent,
-  versions: readonly Version[],
+  versions: readonly SecretVersion[],
 ): Omit<Exposure, 'isHistoryComplete'> {
   const same = versions.filter(
     ({ content }) => content.kind === 'sealed' && content.ciphertext === secret.ciphertext,
   )
   const alike = versions.filter(({ content }) => mayHold(content, secret))
-  const holdersOf = (some: readonly Version[]): readonly Id[] =>
+  const holdersOf = (some: readonly SecretVersion[]): readonly Id[] =>
     some.flatMap(({ content, sealer }) =>
       content.kind === 'sealed' ? [...(sealer ? [sealer.by] : []), ...servicesOf(content)] : [],
     )
@@ -138,7 +138,7 @@ function compareVersions(
 const lengthOf = ({ ciphertext }: SealedContent): number | undefined =>
   isSealedJson(ciphertext) ? undefined : sealedBytes(ciphertext)
 
-function mayHold(content: Version['content'], secret: SealedContent): boolean {
+function mayHold(content: SecretVersion['content'], secret: SealedContent): boolean {
   const length = lengthOf(secret)
   const fits = (other: number | undefined): boolean =>
     length === undefined || other === undefined || other === length

@@ -20,15 +20,15 @@ import type { DiffView, EntryView } from '../../domain/queries/index.js'
 import type { Json } from '../../core/signing/index.js'
 import { readEntries, type Holdings } from './holdings.js'
 import type { NewNames } from './new-names.js'
-import { inSettingBatches, type Part } from './parts.js'
+import { inSettingBatches, type LifecyclePart } from './parts.js'
 
-export type Secret = Pick<SealedValue, 'entry' | 'services'>
+export type CopiedSecret = Pick<SealedValue, 'entry' | 'services'>
 
 /** Returns the secrets that the service can open, also in the folders that it shares. */
 export async function readSecrets(
   access: ClusterAccess,
   { entries, shared, records }: Holdings,
-): Promise<readonly Secret[]> {
+): Promise<readonly CopiedSecret[]> {
   const others = await readEntries(await access.client(), [...shared.keys()])
   const all = new Map([...entries, ...others].map((entry) => [entry.path, entry]))
   return [...all.values()].flatMap(({ content, ...entry }) => {
@@ -60,7 +60,7 @@ export async function readMoved(
 
 /** Reports whether an earlier run has sealed the secret for the new name. */
 export function isSealedAgain(
-  { entry, services }: Secret,
+  { entry, services }: CopiedSecret,
   names: NewNames,
   moved: readonly EntryView[],
 ): boolean {
@@ -69,7 +69,7 @@ export function isSealedAgain(
   return services.every((id) => services.includes(names.ids.get(id) ?? id))
 }
 
-/** A copy would give all units for good what only some have, or what is about to end. */
+/** A copy would give all replicas for good what only some have, or what is about to end. */
 export async function refuseUnsettled(
   access: ClusterAccess,
   entries: readonly EntryView[],
@@ -101,14 +101,14 @@ export async function refuseUnsettled(
 }
 
 interface Sealing {
-  readonly secrets: readonly Secret[]
+  readonly secrets: readonly CopiedSecret[]
   /** By the old paths. */
   readonly given: ReadonlyMap<string, Uint8Array | Json>
   /** The text of all identity files. */
   readonly identities: string
   /** By the new ids. */
   readonly keys: ReadonlyMap<Id, { readonly recipient: string }>
-  /** True while units run under the old name. The file agent opens only a secret that names its service. */
+  /** True while replicas run under the old name. The file agent opens only a secret that names its service. */
   readonly keepsOldName: boolean
 }
 
@@ -119,8 +119,11 @@ export function planCopies(
   moved: readonly EntryView[],
   sealed: ReadonlyMap<string, EntryView['content']>,
   notSecret: readonly string[] = [],
-): readonly Part[] {
-  const partsOf = (writes: readonly DiffView[], fields: Omit<Part, 'ops'>): readonly Part[] =>
+): readonly LifecyclePart[] {
+  const partsOf = (
+    writes: readonly DiffView[],
+    fields: Omit<LifecyclePart, 'ops'>,
+  ): readonly LifecyclePart[] =>
     inSettingBatches(holdings, writes).map((batch) => ({ ...fields, ops: batch.map(opOf) }))
   const copies = [...names.folders].flatMap(([from, to]) => {
     const writes = holdings.entries
@@ -194,7 +197,7 @@ export async function sealForNewNames(
 }
 
 /** `lacking` are the services whose identity was not given. */
-export function refuseUnopened(secrets: readonly Secret[], lacking: readonly Id[]): void {
+export function refuseUnopened(secrets: readonly CopiedSecret[], lacking: readonly Id[]): void {
   const closed = secrets.filter(({ services }) => lacking.some((id) => services.includes(id)))
   if (closed.length === 0) return
   const needed = lacking.filter((id) => closed.some(({ services }) => services.includes(id)))

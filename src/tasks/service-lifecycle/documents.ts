@@ -15,7 +15,7 @@ import { compareCodeUnits } from '../../core/signing/index.js'
 import { putDocument } from '../../client/changes/governed-documents.js'
 
 /** Each function returns what takes the place of its argument, which may be nothing. A path is a glob too. */
-export interface Substitution {
+export interface NameSubstitution {
   readonly glob: (glob: Glob) => readonly Glob[]
   readonly id: (id: Id) => readonly Id[]
 }
@@ -23,7 +23,7 @@ export interface Substitution {
 /** Returns the writes for the documents that change. One that is left without a purpose is deleted. */
 export function substituteAll(
   documents: readonly GovernedDocument[],
-  by: Substitution,
+  by: NameSubstitution,
 ): readonly ProposedOp[] {
   return documents.flatMap((document): readonly ProposedOp[] => {
     const after = substitute(document, by)
@@ -35,7 +35,7 @@ export function substituteAll(
 
 function substitute(
   { kind, value }: GovernedDocument,
-  by: Substitution,
+  by: NameSubstitution,
 ): object | 'deleted' | undefined {
   if (value === 'deleted') return undefined
   if (kind === 'group') return { ...value, members: inList(value.members, by.id) }
@@ -70,7 +70,7 @@ function substitute(
 }
 
 /** Some lists must be sorted, and the order means nothing in the others. */
-export function inList(list: readonly string[], by: Substitution['id']): readonly string[] {
+export function inList(list: readonly string[], by: NameSubstitution['id']): readonly string[] {
   const after = [...new Set(list.flatMap((one) => by(one)))]
   const isSame = after.length === list.length && after.every((one) => list.includes(one))
   return isSame ? list : after.sort(compareCodeUnits)
@@ -81,7 +81,7 @@ const unlessEmpty = <Item>(list: readonly Item[] | undefined): readonly Item[] |
 
 function inOptional(
   list: readonly string[] | undefined,
-  by: Substitution['id'],
+  by: NameSubstitution['id'],
 ): readonly string[] | undefined {
   return list === undefined || list.length === 0 ? list : unlessEmpty(inList(list, by))
 }
@@ -89,7 +89,7 @@ function inOptional(
 /** Returns undefined if the rule is left without paths. */
 function inRule(
   { paths, checks, notSecret, promote, ...rule }: Rule,
-  by: Substitution,
+  by: NameSubstitution,
 ): Rule | undefined {
   const left = inList(paths, by.glob)
   if (left.length === 0) return undefined
@@ -112,7 +112,7 @@ function inRule(
 
 export function inService(
   { reads, oneWay, calls, ...service }: Service,
-  by: Substitution,
+  by: NameSubstitution,
 ): Service {
   // A figure of the load model can be the path of a setting.
   const inAmounts = <Fields extends object>(fields: Fields): Fields => {
@@ -143,7 +143,7 @@ export function inService(
 /** The values of one choice were approved only together, so a choice that loses a path is dropped whole. */
 function inStanding(
   { choices, forms, ...terms }: StandingApproval,
-  by: Substitution,
+  by: NameSubstitution,
 ): StandingApproval | undefined {
   const inAll = <Item extends { readonly path: string }>(all: readonly (readonly Item[])[]) => {
     const kept = all.filter((items) => items.every(({ path }) => by.glob(path).includes(path)))

@@ -80,7 +80,7 @@ export interface ContinuedRun {
   readonly hasLeftovers: boolean
 }
 
-/** The end of a rename is approved already, and waits only for the old units to stop. */
+/** The end of a rename is approved already, and waits only for the old replicas to stop. */
 export async function continueRun(
   access: AuthorAccess,
   dialog: LifecycleDialog,

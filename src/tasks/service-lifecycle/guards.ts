@@ -13,7 +13,7 @@ import {
 import { badInput } from '../../base/failures.js'
 import { valuesOf } from '../../client/changes/governed-documents.js'
 import { overlapsFolder, type Holdings } from './holdings.js'
-import type { Move } from './moves.js'
+import type { SettingMove } from './moves.js'
 import type { NewNames } from './new-names.js'
 
 /** Returns each list of paths that the document guards. */
@@ -45,7 +45,7 @@ export function switchesIn(documents: readonly GovernedDocument[]): readonly Pat
 /** Returns a sentence for each document that guards something in the old folder, and not in the new one. */
 export function findUnextended(
   { documents, sources, entries }: Holdings,
-  { from, to, since }: Pick<Move, 'from' | 'to' | 'since'>,
+  { from, to, since }: Pick<SettingMove, 'from' | 'to' | 'since'>,
 ): readonly string[] {
   const settings = entries.flatMap(({ path }) => (path.startsWith(from) ? path : []))
   const moved = (path: Path): Path => to.slice(0, -1) + path.slice(from.length - 1)

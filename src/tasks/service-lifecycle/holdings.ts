@@ -76,7 +76,7 @@ export async function readHoldings(access: AuthorAccess, name: string): Promise<
   }
 }
 
-/** Reads the holdings of exactly these services, as if no unit ran. It needs no key. */
+/** Reads the holdings of exactly these services, as if no replica ran. It needs no key. */
 export async function readHoldingsOf(access: AuthorAccess, ids: readonly Id[]): Promise<Holdings> {
   const system = await readSystem(access)
   const places = await readPlaces(
@@ -88,7 +88,7 @@ export async function readHoldingsOf(access: AuthorAccess, ids: readonly Id[]): 
   return { ...system, ...places, name: ids.join(), entries, runningUnits: 0, isRefusing: false }
 }
 
-export async function countRunningUnits(
+export async function countRunningReplicas(
   client: CountersignClient,
   { records }: Holdings,
 ): Promise<number> {
@@ -252,7 +252,7 @@ function countRunning(cells: readonly ServiceCell[]): number {
   const count = cells
     .flatMap(({ states }) => Object.entries(states))
     .reduce(
-      (sum, [state, units]) => (state === 'silent' || state === 'died' ? sum : sum + units),
+      (sum, [state, replicas]) => (state === 'silent' || state === 'died' ? sum : sum + replicas),
       0,
     )
   if (count > 0 || cells.every(({ health }) => health !== 'unknown')) return count

@@ -1,5 +1,5 @@
 /** Renames and retires services, and checks the parts of either for those who approve them. */
-export type { Secret } from './copy-settings.js'
+export type { CopiedSecret } from './copy-settings.js'
 export {
   renameService,
   type WantedKeys,

@@ -7,7 +7,7 @@ import { isSameWritten } from '../../domain/differences/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import { findUnextended, switchesIn } from './guards.js'
 import type { Holdings } from './holdings.js'
-import { findMoves, type Move } from './moves.js'
+import { findMoves, type SettingMove } from './moves.js'
 
 interface Remark {
   readonly text: string
@@ -15,7 +15,7 @@ interface Remark {
   readonly isLoss: boolean
 }
 
-export interface LeftBehind {
+export interface LeftByService {
   /** A sentence for each difference, and advice. */
   readonly remarks: readonly string[]
   readonly losses: readonly string[]
@@ -24,7 +24,7 @@ export interface LeftBehind {
 export async function findLeftBehind(
   access: ClusterAccess,
   holdings: Holdings,
-): Promise<LeftBehind> {
+): Promise<LeftByService> {
   const client = await access.client()
   const moves = (await findMoves(access)).filter(
     ({ id, from }) =>
@@ -37,7 +37,7 @@ export async function findLeftBehind(
   }
 }
 
-export function refuseLeftBehind({ losses }: LeftBehind): void {
+export function refuseLeftBehind({ losses }: LeftByService): void {
   if (losses.length === 0) return
   throw badInput(
     `The old name cannot be retired yet. ${losses.join(' ')}`,
@@ -53,7 +53,7 @@ function settingsIn(folder: string, entries: readonly EntryView[]): ReadonlyMap<
 async function compare(
   client: CountersignClient,
   holdings: Holdings,
-  move: Move,
+  move: SettingMove,
 ): Promise<readonly Remark[]> {
   const { from, to, since, isOldActive } = move
   const listed = await client.list(to, { reader: 'tree' }).catch(ignoring('NOT_A_READER'))

@@ -12,7 +12,7 @@ import {
 import type { ClusterAccess } from '../../client/changes/index.js'
 import { openRevision } from '../../client/api/index.js'
 
-export interface Move {
+export interface SettingMove {
   /** The old name. */
   readonly id: Id
   readonly from: string
@@ -38,7 +38,7 @@ export function foldersRenamedBy(
   body: ProposeBody,
   id: Id,
   prefixes: readonly string[],
-): readonly Pick<Move, 'from' | 'to'>[] {
+): readonly Pick<SettingMove, 'from' | 'to'>[] {
   if (!asserted(body).includes(id)) return []
   const added = peopleIn(body).flatMap((one) => serviceScopeOf(one) ?? [])
   return prefixes.flatMap((from) => {
@@ -48,7 +48,7 @@ export function foldersRenamedBy(
 }
 
 /** Leaves out a rename whose new name has been removed again. */
-export async function findMoves(access: ClusterAccess): Promise<readonly Move[]> {
+export async function findMoves(access: ClusterAccess): Promise<readonly SettingMove[]> {
   const [client, { clusterId }] = [await access.client(), await access.cluster()]
   const { value: changes } = await client.listChanges({ prefix: people, states: ['ACTIVE'] })
   const firsts = changes.filter(({ changeId }) => partOf(changeId)?.number === 1)
@@ -56,7 +56,7 @@ export async function findMoves(access: ClusterAccess): Promise<readonly Move[]>
   const all = documentsIn('person', (await client.list(people)).value)
   const isRead = (folder: string): boolean =>
     all.some((one) => one.status !== 'removed' && serviceScopeOf(one)?.includes(folder))
-  const moves: Move[] = []
+  const moves: SettingMove[] = []
   for (const { changeId, openedIndex: since } of firsts) {
     const { body } = openRevision((await client.getChange(changeId)).value, { clusterId })
     for (const old of all)

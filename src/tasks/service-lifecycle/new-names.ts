@@ -1,7 +1,7 @@
 /** Derives from one new name what the records, folders and globs of a service are called afterwards. */
 import { isId, isSystemPath, type Glob, type Id } from '../../core/approval/index.js'
 import { usage } from '../../base/failures.js'
-import type { Substitution } from './documents.js'
+import type { NameSubstitution } from './documents.js'
 import { overlapsFolder, type Holdings } from './holdings.js'
 
 export class NewNames {
@@ -52,7 +52,7 @@ export class NewNames {
   }
 
   /** A glob with a wildcard above the folder may also stand for other folders, so it stays beside the new one. */
-  get substitution(): Substitution {
+  get substitution(): NameSubstitution {
     return {
       id: (id) => [this.ids.get(id) ?? id],
       glob: (glob) => {
@@ -63,7 +63,7 @@ export class NewNames {
   }
 
   /** Adds the new name beside the old one. A field with room for only one gets the new name. */
-  get both(): Substitution {
+  get both(): NameSubstitution {
     return { id: (id) => [this.ids.get(id) ?? id, id], glob: (glob) => [this.inGlob(glob), glob] }
   }
 

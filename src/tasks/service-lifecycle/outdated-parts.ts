@@ -16,16 +16,16 @@ import type { OpenChange, AuthorAccess } from '../../client/changes/index.js'
 import { openRevision } from '../../client/api/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { findUnextended, switchesIn } from './guards.js'
-import { countRunningUnits, readHoldingsOf, refuseRunning, type Holdings } from './holdings.js'
+import { countRunningReplicas, readHoldingsOf, refuseRunning, type Holdings } from './holdings.js'
 import { findLeftBehind, refuseLeftBehind } from './left-behind.js'
-import { asserted, foldersRenamedBy, peopleIn, type Move } from './moves.js'
+import { asserted, foldersRenamedBy, peopleIn, type SettingMove } from './moves.js'
 
 interface ProposedPart {
   readonly change: ChangeView
   readonly body: ProposeBody
 }
 
-interface Copy extends ProposedPart, Pick<Move, 'from' | 'to'> {}
+interface Copy extends ProposedPart, Pick<SettingMove, 'from' | 'to'> {}
 
 export async function refuseOutdatedParts(
   access: AuthorAccess,
@@ -96,7 +96,7 @@ async function checkRun(
   if (!isOpen(removal.change)) return
   if (copies.length === 0) refuseLeftBehind(await findLeftBehind(access, holdings))
   if (isManual && word === 'approve') return
-  const runningUnits = await countRunningUnits(await access.client(), holdings)
+  const runningUnits = await countRunningReplicas(await access.client(), holdings)
   refuseRunning({ ...holdings, runningUnits })
 }
 

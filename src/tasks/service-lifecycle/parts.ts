@@ -8,20 +8,22 @@ import type { DiffView } from '../../domain/queries/index.js'
 import { valuesOf } from '../../client/changes/governed-documents.js'
 import type { Holdings } from './holdings.js'
 
-export interface Part extends Partial<Pick<ChangeRequest, 'asserts' | 'activate' | 'notSecret'>> {
+export interface LifecyclePart extends Partial<
+  Pick<ChangeRequest, 'asserts' | 'activate' | 'notSecret'>
+> {
   /** What it does, for its title. */
   readonly what: string
   readonly ops: readonly ProposedOp[]
 }
 
-export function partOfOps(what: string, ops: readonly ProposedOp[]): readonly Part[] {
+export function partOfOps(what: string, ops: readonly ProposedOp[]): readonly LifecyclePart[] {
   return ops.length === 0 ? [] : [{ what, ops }]
 }
 
 /** Rules come last, because a change of them voids the approvals that were given under them. */
-export function documentParts(ops: readonly ProposedOp[]): readonly Part[] {
+export function documentParts(ops: readonly ProposedOp[]): readonly LifecyclePart[] {
   const alone = ops.filter(({ action, path }) => action === 'put' && isStandingPath(path))
-  const ofKind = (kind: string, what: string): readonly Part[] =>
+  const ofKind = (kind: string, what: string): readonly LifecyclePart[] =>
     inBatches(ops.filter((op) => kindOfPath(op.path) === kind && !alone.includes(op))).map(
       (some) => ({ what, ops: some }),
     )

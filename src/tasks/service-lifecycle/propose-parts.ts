@@ -16,7 +16,7 @@ import { partTitle } from '../../domain/promotions/index.js'
 import { plainWords } from '../../domain/wording/index.js'
 import type { LifecycleDialog } from './dialog.js'
 import type { Holdings } from './holdings.js'
-import type { Part } from './parts.js'
+import type { LifecyclePart } from './parts.js'
 
 /** What the author says about a retirement or a rename. */
 export interface ChangeTexts {
@@ -27,7 +27,7 @@ export interface ChangeTexts {
 
 interface Whole extends ChangeTexts {
   readonly title: string
-  readonly parts: readonly Part[]
+  readonly parts: readonly LifecyclePart[]
   /** Sentences to show before the question. */
   readonly remarks: readonly string[]
   /** The active changes that have added or removed the service. */
@@ -63,7 +63,7 @@ export async function proposeParts(
     )
   }
   const ids = partIds(randomBytes(8).toString('hex'), parts.length)
-  const compose = (part: Part, at: number, isUnstaged: boolean): Promise<ComposedChange> =>
+  const compose = (part: LifecyclePart, at: number, isUnstaged: boolean): Promise<ComposedChange> =>
     composePart(access, holdings, whole, { part, ids: ids.slice(0, at + 1), isUnstaged })
   const composed: ComposedChange[] = []
   for (const [at, part] of parts.entries()) {
@@ -100,7 +100,7 @@ export async function proposeParts(
   return { changeId, changes, remarks }
 }
 
-function refusedPart({ what }: Part, error: CountersignError): CountersignError {
+function refusedPart({ what }: LifecyclePart, error: CountersignError): CountersignError {
   return withAdvice(
     error,
     `Nothing has changed. ${error.code === 'TICKET_REQUIRED' ? 'Add --ticket URL' : 'Correct that'}, and run this again.`,
@@ -117,7 +117,7 @@ async function composePart(
     part: { what, ...fields },
     ids,
     isUnstaged,
-  }: { readonly part: Part; readonly ids: readonly Hex16[]; readonly isUnstaged: boolean },
+  }: { readonly part: LifecyclePart; readonly ids: readonly Hex16[]; readonly isUnstaged: boolean },
 ): Promise<ComposedChange> {
   // What is written meanwhile must make the part stale, and not be undone by it.
   const client = onBaseOf([...entries, ...sources], null, await access.client())

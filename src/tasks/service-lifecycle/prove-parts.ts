@@ -20,10 +20,10 @@ import { valuesOf } from '../../client/changes/governed-documents.js'
 import { planCopies, readMoved } from './copy-settings.js'
 import { inList } from './documents.js'
 import { refuseLostProtection } from './guards.js'
-import { countRunningUnits, readHoldingsOf, type Holdings } from './holdings.js'
+import { countRunningReplicas, readHoldingsOf, type Holdings } from './holdings.js'
 import { asserted } from './moves.js'
 import { NewNames } from './new-names.js'
-import type { Part } from './parts.js'
+import type { LifecyclePart } from './parts.js'
 import { planPreparation, planRenaming, type NewKeys } from './renaming.js'
 import { planRetirement } from './retirement.js'
 
@@ -46,7 +46,7 @@ export async function proveParts(
   return isNamed && proven.length === plan.length ? proven : []
 }
 
-function isAsPlanned({ opened }: OpenChange, part: Part | undefined): boolean {
+function isAsPlanned({ opened }: OpenChange, part: LifecyclePart | undefined): boolean {
   const { body } = opened
   return (
     part !== undefined &&
@@ -73,7 +73,7 @@ async function planAgain(
   access: AuthorAccess,
   { change, opened: { body } }: OpenChange,
   open: readonly OpenChange[],
-): Promise<readonly Part[]> {
+): Promise<readonly LifecyclePart[]> {
   const client = await access.client()
   const leads = [body]
   for (const id of isOpen(change) ? (body.dependsOn ?? []) : []) {
@@ -118,7 +118,7 @@ async function planRename(
   old: Holdings,
   added: readonly GovernedDocument[],
   open: readonly OpenChange[],
-): Promise<readonly Part[]> {
+): Promise<readonly LifecyclePart[]> {
   const scopes = new Map(valuesOf(added, 'person').map(({ id, scope }) => [id, scope]))
   const names = await findNames(access, old, [...scopes.keys()], ({ ids, substitution }) =>
     old.records.every(({ name, reads }) =>
@@ -141,9 +141,9 @@ async function planRename(
       { recipient, keys: valuesOf(added, 'key').filter(({ person }) => person === name) },
     ]),
   )
-  // A plan that keeps the old name for its units stays right after they have stopped.
+  // A plan that keeps the old name for its replicas stays right after they have stopped.
   const keepsOldName = open.some(({ opened }) => opened.body.activate === 'manual')
-  const runningUnits = keepsOldName ? 1 : await countRunningUnits(await access.client(), old)
+  const runningUnits = keepsOldName ? 1 : await countRunningReplicas(await access.client(), old)
   const parts = partOf(open[0]?.change.changeId ?? '')?.all ?? []
   const done = old.sources.flatMap(({ path, changeId }) => (parts.includes(changeId) ? path : []))
   return planRenaming({ ...old, runningUnits }, names, { keys, copies, done })

@@ -15,7 +15,7 @@ import {
   refuseUnopened,
   sealForNewNames,
   planCopies,
-  type Secret,
+  type CopiedSecret,
 } from './copy-settings.js'
 import type { LifecycleDialog } from './dialog.js'
 import { findOpenRun, continueRun, writersOf, type ContinuedRun } from './earlier-runs.js'
@@ -53,7 +53,7 @@ export interface RenameRequest extends ChangeTexts {
   readonly readIdentities: () => Promise<readonly string[]>
   /** Returns those of these secrets that the author gives again, by their old paths. */
   readonly askForSecrets: (
-    secrets: readonly Secret[],
+    secrets: readonly CopiedSecret[],
   ) => Promise<ReadonlyMap<Path, Uint8Array | Json>>
 }
 

@@ -14,7 +14,7 @@ import {
 import { inList, inService } from './documents.js'
 import type { Holdings } from './holdings.js'
 import type { NewNames } from './new-names.js'
-import { documentParts, partOfOps, type Part } from './parts.js'
+import { documentParts, partOfOps, type LifecyclePart } from './parts.js'
 import { editOthers, leavingOut, retiringParts } from './retirement.js'
 
 export interface NewKeys {
@@ -28,13 +28,16 @@ const isGuard = ({ path }: ProposedOp): boolean =>
 const oldPeople = ({ ids }: NewNames): readonly Path[] =>
   [...ids.keys()].map((id) => `/sys/people/${id}`)
 
-function asserting(parts: readonly Part[], paths: readonly Path[]): readonly Part[] {
+function asserting(
+  parts: readonly LifecyclePart[],
+  paths: readonly Path[],
+): readonly LifecyclePart[] {
   const asserts = paths.map((path) => ({ path }))
   return parts.map((part) => ({ ...part, asserts: [...(part.asserts ?? []), ...asserts] }))
 }
 
 /** Returns what must be in force before anything is proposed for the new name. Its assertions tell approvers both names. */
-export function planPreparation(holdings: Holdings, names: NewNames): readonly Part[] {
+export function planPreparation(holdings: Holdings, names: NewNames): readonly LifecyclePart[] {
   const ops = editOthers(holdings, { ...names.both, id: (id) => [id] }).filter(isGuard)
   return asserting(documentParts(ops), [
     ...oldPeople(names),
@@ -51,7 +54,7 @@ interface Renaming {
   /** By the new ids. */
   readonly keys: ReadonlyMap<Id, NewKeys>
   /** The parts that write the settings. */
-  readonly copies: readonly Part[]
+  readonly copies: readonly LifecyclePart[]
   /** The documents that the first parts have written already. */
   readonly done?: readonly Path[]
 }
@@ -60,7 +63,7 @@ export function planRenaming(
   holdings: Holdings,
   names: NewNames,
   { keys, copies, done = [] }: Renaming,
-): readonly Part[] {
+): readonly LifecyclePart[] {
   const early = editOthers(holdings, names.both)
   const isUnwritten = ({ path }: ProposedOp): boolean =>
     !done.includes(path) && early.every((op) => op.path !== path)

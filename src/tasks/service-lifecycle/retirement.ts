@@ -9,16 +9,16 @@ import {
 import type { ProposedOp } from '../../client/api/index.js'
 import { servicePath } from '../../client/api/invitations/index.js'
 import { putPerson, revokeKey, valuesOf } from '../../client/changes/governed-documents.js'
-import { substituteAll, type Substitution } from './documents.js'
+import { substituteAll, type NameSubstitution } from './documents.js'
 import { overlapsFolder, type Holdings } from './holdings.js'
-import { documentParts, inSettingBatches, partOfOps, type Part } from './parts.js'
+import { documentParts, inSettingBatches, partOfOps, type LifecyclePart } from './parts.js'
 
 const deletion = (path: Path): ProposedOp => ({ action: 'delete', path })
 
 export function leavingOut({
   records,
   folders,
-}: Pick<Holdings, 'records' | 'folders'>): Substitution {
+}: Pick<Holdings, 'records' | 'folders'>): NameSubstitution {
   return {
     glob: (glob) => (isWithin(folders, glob) ? [] : [glob]),
     id: (id) => (records.some(({ name }) => name === id) ? [] : [id]),
@@ -28,7 +28,7 @@ export function leavingOut({
 /** Returns the writes to all documents but the service's own descriptions. */
 export function editOthers(
   { documents, records, dormant }: Holdings,
-  by: Substitution,
+  by: NameSubstitution,
 ): readonly ProposedOp[] {
   const others = documents.filter(
     ({ kind, name }) => kind !== 'service' || records.every((one) => one.name !== name),
@@ -38,13 +38,16 @@ export function editOthers(
   )
 }
 
-export function planRetirement(holdings: Holdings): readonly Part[] {
+export function planRetirement(holdings: Holdings): readonly LifecyclePart[] {
   const edits = editOthers(holdings, leavingOut(holdings))
-  return retiringParts(holdings, [...edits, ...unusedSignals(holdings, edits)])
+  return retiringParts(holdings, [...edits, ...unusedMetrics(holdings, edits)])
 }
 
 /** `edits` are the writes to the documents that name the service. */
-export function retiringParts(holdings: Holdings, edits: readonly ProposedOp[]): readonly Part[] {
+export function retiringParts(
+  holdings: Holdings,
+  edits: readonly ProposedOp[],
+): readonly LifecyclePart[] {
   const { records, governed, folders, entries, documents } = holdings
   const ids = records.map(({ name }) => name)
   const people = ids
@@ -54,7 +57,7 @@ export function retiringParts(holdings: Holdings, edits: readonly ProposedOp[]):
     ({ person, status }) => ids.includes(person) && status === 'active',
   )
   const described = valuesOf(documents, 'service').filter(({ name }) => ids.includes(name))
-  // A description with one-way paths or signals guards the settings, so it outlasts them.
+  // A description with one-way paths or metrics guards the settings, so it outlasts them.
   const plain = described.flatMap(({ name, oneWay = [], signals = [] }) =>
     oneWay.length + signals.length === 0 && people.some(({ id }) => id === name)
       ? servicePath(name)
@@ -95,8 +98,8 @@ function textsAfter(
   return texts
 }
 
-/** A signal of the service stays while a rule or another service still has its name. */
-function unusedSignals(
+/** A metric of the service stays while a rule or another service still has its name. */
+function unusedMetrics(
   { documents, records }: Holdings,
   edits: readonly ProposedOp[],
 ): readonly ProposedOp[] {
@@ -115,7 +118,7 @@ function unusedSignals(
       ({ kind, name }) => kind === 'signal' && own.some(({ signals }) => signals?.includes(name)),
     )
     .filter(({ name }) => !texts.some((text) => text.includes(`"${name}"`)))
-    .map((signal) => deletion(pathOf(signal)))
+    .map((metric) => deletion(pathOf(metric)))
 }
 
 /** Returns a sentence for each one-way path in a shared prefix that only the description of this service declares. */
@@ -136,7 +139,7 @@ export function lostOneWays({ documents, records, shared }: Holdings): readonly 
 /** Returns a sentence for everything of the service that these parts do not take away. */
 export function whatStays(
   { shared, documents, records, folders }: Holdings,
-  parts: readonly Part[],
+  parts: readonly LifecyclePart[],
 ): readonly string[] {
   const names = [
     ...folders,

@@ -9,7 +9,7 @@ import { CountersignError } from '../../base/errors.js'
 import {
   checkReceiptFile,
   decodeReceiptFile,
-  type FileReport,
+  type ReceiptFileReport,
   type PromisedPosition,
   type ProvenChange,
   type ReceiptFile,
@@ -26,8 +26,8 @@ import { contentLine } from '../../domain/differences/index.js'
 import { timeText } from '../../base/time-text.js'
 import type { ClusterDirectory } from '../../client/api/index.js'
 
-export interface FileCheck {
-  readonly report: FileReport
+export interface ReceiptFileCheck {
+  readonly report: ReceiptFileReport
   readonly result: object
   /** The findings for people, followed by what a valid receipt proves. */
   readonly lines: readonly string[]
@@ -65,7 +65,7 @@ export function checkNamedFile(
   file: { readonly name: string; readonly bytes: Uint8Array },
   trust: Trust,
   level?: ReceiptLevel,
-): FileCheck {
+): ReceiptFileCheck {
   const decoded = decodeReceiptFile(file.bytes)
   if (decoded.kind === 'refused') {
     throw new CountersignError(
@@ -86,7 +86,7 @@ export function checkNamedFile(
   return { report, result, lines, failure: failureOf(file.name, report, result) }
 }
 
-function resultOf(file: ReceiptFile, report: FileReport) {
+function resultOf(file: ReceiptFile, report: ReceiptFileReport) {
   const { verdict, level, change, promised, keysFrom, findings, cosignatures } = report
   return {
     verdict,
@@ -143,7 +143,11 @@ function endLines({ temporary, undoneBy }: ProvenChange): string[] {
   return until === undefined ? [] : [`ends at ${timeText(until)}`]
 }
 
-function failureOf(name: string, report: FileReport, result: object): CountersignError | null {
+function failureOf(
+  name: string,
+  report: ReceiptFileReport,
+  result: object,
+): CountersignError | null {
   const { verdict, findings, isUnwitnessed } = report
   if (verdict === 'valid') return null
   const code: ErrorCode =

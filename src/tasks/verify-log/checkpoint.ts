@@ -3,19 +3,19 @@ import {
   checkCheckpoint,
   parseCheckpoint,
   type CheckpointReport,
-  type Finding,
+  type ProofFinding,
   type SeenCosignature,
   type TrustPolicy,
-  type Verdict,
+  type ProofVerdict,
 } from '../../core/audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { parseNote } from '../../core/signing/index.js'
-import type { SignedCheckpoint } from '../../server/storage/index.js'
+import type { MirroredCheckpoint } from '../../server/storage/index.js'
 import { escapeLine, plainReason } from '../../domain/wording/index.js'
 import { timeText } from '../../base/time-text.js'
 
 /** `place` names the file or URL in error messages. Throws CHECKPOINT_MALFORMED. */
-export function checkpointIn(bytes: Uint8Array, place: string): SignedCheckpoint {
+export function checkpointIn(bytes: Uint8Array, place: string): MirroredCheckpoint {
   const note = parseNote(bytes)
   if (note.kind === 'refused') throw malformedAt(place, note.why)
   const checkpoint = parseCheckpoint(note.value.text)
@@ -25,7 +25,7 @@ export function checkpointIn(bytes: Uint8Array, place: string): SignedCheckpoint
 
 /** Throws CHECKPOINT_INVALID or CHECKPOINT_UNDECIDED, with all findings, unless the policy accepts it. */
 export function accepted(
-  signed: SignedCheckpoint,
+  signed: MirroredCheckpoint,
   policy: TrustPolicy,
   place: string,
 ): CheckpointReport {
@@ -42,13 +42,13 @@ function malformedAt(place: string, why: string): CountersignError {
   return new CountersignError('CHECKPOINT_MALFORMED', `${place}: ${plainReason(why)}.`)
 }
 
-const words: Readonly<Record<Verdict, string>> = {
+const words: Readonly<Record<ProofVerdict, string>> = {
   valid: 'good',
   invalid: 'WRONG',
   undecided: 'cannot tell',
 }
 
-export function findingLine({ step, verdict, found }: Finding<string>): string {
+export function findingLine({ step, verdict, found }: ProofFinding<string>): string {
   const name = step === 'way-back' ? 'rollback' : step
   // A valid finding may quote a title, which is shown as it was signed.
   const text = verdict === 'valid' ? found : plainReason(found)
@@ -64,6 +64,6 @@ export function cosignatureJson({ witness, seconds }: SeenCosignature) {
 }
 
 /** Returns the first finding that led to the verdict, worded as part of a sentence. */
-export function reasonOf(verdict: Verdict, findings: readonly Finding<string>[]): string {
+export function reasonOf(verdict: ProofVerdict, findings: readonly ProofFinding<string>[]): string {
   return plainReason(findings.find((each) => each.verdict === verdict)?.found ?? '')
 }

@@ -20,7 +20,7 @@ import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { renderNote, sha256OfText, toHex, type Parsed } from '../../core/signing/index.js'
-import type { LogMirror, SignedCheckpoint, TileStore } from '../../server/storage/index.js'
+import type { LogMirror, MirroredCheckpoint, TileStore } from '../../server/storage/index.js'
 import { accepted, checkpointIn } from './checkpoint.js'
 import { fetchLaterNodes, mirroredNodes } from './follow-nodes.js'
 import { attemptsMax, backoffMs, bundlesAheadMax } from './limits.js'
@@ -44,9 +44,9 @@ interface FollowOptions {
 }
 
 /** The result of a round. `from` is the mirror's size before it, and equals the checkpoint's size if nothing is new. */
-export interface Round {
+export interface FollowRound {
   readonly from: bigint
-  readonly checkpoint: SignedCheckpoint['checkpoint']
+  readonly checkpoint: MirroredCheckpoint['checkpoint']
 }
 
 type Mismatch = Pick<Contradiction, 'kind' | 'found'>
@@ -55,7 +55,7 @@ type Mismatch = Pick<Contradiction, 'kind' | 'found'>
  * Runs one round. Throws LOG_CONTRADICTED, LOG_UNAVAILABLE, CHECKPOINT_MALFORMED, CHECKPOINT_INVALID,
  * CHECKPOINT_UNDECIDED, TILES_DAMAGED if the mirror itself is damaged, and any error from writing to the mirror.
  */
-export async function followOnce(options: FollowOptions): Promise<Round> {
+export async function followOnce(options: FollowOptions): Promise<FollowRound> {
   const { mirror } = options
   const seen = await currentCheckpoint(options)
   const from = mirror.held?.checkpoint.size ?? 0n
@@ -69,7 +69,7 @@ export async function followOnce(options: FollowOptions): Promise<Round> {
 }
 
 /** Fetches a checkpoint that the policy accepts. One that is older than a known one may be cached, so this retries. */
-async function currentCheckpoint(options: FollowOptions): Promise<SignedCheckpoint> {
+async function currentCheckpoint(options: FollowOptions): Promise<MirroredCheckpoint> {
   const { client, mirror, url, wait, signal, reached } = options
   for (let attempt = 1; ; attempt++) {
     const place = `${url}/checkpoint`
@@ -97,7 +97,7 @@ async function currentCheckpoint(options: FollowOptions): Promise<SignedCheckpoi
 /** Checks the signatures by the nodes of the checkpoint's time. Their proof is kept once it has led to a valid one. */
 async function accept(
   { client, mirror, policy }: FollowOptions,
-  seen: SignedCheckpoint,
+  seen: MirroredCheckpoint,
   place: string,
 ): Promise<void> {
   const known = await mirroredNodes(mirror.directory)
@@ -107,7 +107,7 @@ async function accept(
   if (later !== null) await mirror.keepNodes(encodeNodesProof(later))
 }
 
-function behind(url: string, seen: SignedCheckpoint): CountersignError {
+function behind(url: string, seen: MirroredCheckpoint): CountersignError {
   const message = `${url} is behind: it has only ${sizeOf(seen)} entries of the log.`
   return new CountersignError('LOG_UNAVAILABLE', message, { details: { url } })
 }
@@ -115,7 +115,7 @@ function behind(url: string, seen: SignedCheckpoint): CountersignError {
 /** The origin identifies a log. A checkpoint of a different log is no evidence against the mirrored one. */
 function refuseOtherLog(
   { held: stored, pending }: LogMirror,
-  seen: SignedCheckpoint,
+  seen: MirroredCheckpoint,
   place: string,
 ): void {
   const origin = (stored ?? pending)?.checkpoint.origin
@@ -127,7 +127,7 @@ function refuseOtherLog(
 }
 
 /** Compares a checkpoint with the earlier ones, as far as that is possible without fetching entries. */
-async function compare(options: FollowOptions, seen: SignedCheckpoint): Promise<void> {
+async function compare(options: FollowOptions, seen: MirroredCheckpoint): Promise<void> {
   const { mirror } = options
   const { held: stored, pending } = mirror
   const { size, root } = seen.checkpoint
@@ -146,7 +146,7 @@ async function compare(options: FollowOptions, seen: SignedCheckpoint): Promise<
   })
 }
 
-function otherRoot(before: SignedCheckpoint, seen: SignedCheckpoint): Contradiction {
+function otherRoot(before: MirroredCheckpoint, seen: MirroredCheckpoint): Contradiction {
   const found = `the log has signed two different trees of ${sizeOf(seen)} entries`
   return { kind: 'other-root', before, seen, found }
 }
@@ -157,8 +157,8 @@ function otherRoot(before: SignedCheckpoint, seen: SignedCheckpoint): Contradict
  */
 async function grow(
   options: FollowOptions,
-  seen: SignedCheckpoint,
-  pending: SignedCheckpoint | null,
+  seen: MirroredCheckpoint,
+  pending: MirroredCheckpoint | null,
 ): Promise<void> {
   const { mirror } = options
   for (const isFresh of [false, true]) {
@@ -180,8 +180,8 @@ async function fill(
   options: FollowOptions,
   store: TileStore,
   target: {
-    readonly seen: SignedCheckpoint
-    readonly pending: SignedCheckpoint | null
+    readonly seen: MirroredCheckpoint
+    readonly pending: MirroredCheckpoint | null
     readonly isFresh: boolean
   },
 ): Promise<Mismatch | null> {
@@ -281,7 +281,7 @@ async function alarm(
   )
 }
 
-function sizeOf({ checkpoint }: SignedCheckpoint): string {
+function sizeOf({ checkpoint }: MirroredCheckpoint): string {
   return String(checkpoint.size)
 }
 
@@ -296,8 +296,8 @@ interface Contradiction {
    */
   readonly kind: 'other-root' | 'split-view' | 'roll-back' | 'entries'
   /** The earlier checkpoint, or null if there was none. */
-  readonly before: SignedCheckpoint | null
-  readonly seen: SignedCheckpoint
+  readonly before: MirroredCheckpoint | null
+  readonly seen: MirroredCheckpoint
   /** A description for people, worded as part of a sentence. */
   readonly found: string
 }
@@ -324,7 +324,7 @@ async function keepEvidence(
 }
 
 /** `note` is the complete signed note, so any tool for the C2SP formats can verify it. */
-function checkpointJson({ note, checkpoint }: SignedCheckpoint) {
+function checkpointJson({ note, checkpoint }: MirroredCheckpoint) {
   return {
     size: String(checkpoint.size),
     root: toHex(checkpoint.root),

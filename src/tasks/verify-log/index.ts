@@ -16,12 +16,12 @@ export {
   reasonOf,
 } from './checkpoint.js'
 export { altered, chainAt, checkExport, exportedLeaves, ExportFile } from './export-log.js'
-export { followOnce, type Round } from './follow-log.js'
+export { followOnce, type FollowRound } from './follow-log.js'
 export { fetchLaterNodes, mirroredNodes } from './follow-nodes.js'
 export { everySecondsMax, progressMs } from './limits.js'
 export { logAddress, LogClient, type LogAccess } from './log-client.js'
 export { mirroredLog, openLogSource, type LogSource } from './log-source.js'
-export { consistencyIn, inclusionIn, openMirror, rootAt, type Mirror } from './mirror.js'
+export { consistencyIn, inclusionIn, openMirror, rootAt, type AuditMirror } from './mirror.js'
 export { proveState, replayLog, type Resume } from './replay-log.js'
 export {
   checkDivergence,

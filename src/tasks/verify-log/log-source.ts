@@ -5,16 +5,16 @@ import { CountersignError } from '../../base/errors.js'
 import {
   readMirroredNodes,
   readMirroredPart,
-  type SignedCheckpoint,
+  type MirroredCheckpoint,
 } from '../../server/storage/index.js'
 import { checkpointIn } from './checkpoint.js'
 import { answerTimeoutMs } from './limits.js'
 import { fetchParts, LogClient, type LogAccess } from './log-client.js'
-import { openMirror, type Mirror } from './mirror.js'
+import { openMirror, type AuditMirror } from './mirror.js'
 
 export interface LogSource {
   /** The checkpoint as served or mirrored. Its signatures are not yet verified. */
-  readonly signed: SignedCheckpoint
+  readonly signed: MirroredCheckpoint
   /** Yields the checkpoint's entries in order, one bundle at a time, starting at bundle `from`. */
   bundles(from?: bigint): AsyncIterable<readonly Uint8Array[]>
   /** Returns the concatenated leaf hashes of a full bundle. */
@@ -94,7 +94,7 @@ function askingOneByOne(url: string, { urls, timeoutMs }: OtherNodes, access?: L
   }
 }
 
-export function mirroredLog({ directory, checkpoint, note, tiles }: Mirror): LogSource {
+export function mirroredLog({ directory, checkpoint, note, tiles }: AuditMirror): LogSource {
   const part = (digest: string) => readMirroredPart(directory, digest)
   return {
     signed: { checkpoint, note },
@@ -107,7 +107,7 @@ export function mirroredLog({ directory, checkpoint, note, tiles }: Mirror): Log
 }
 
 async function* bundlesOf(
-  { checkpoint }: Pick<SignedCheckpoint, 'checkpoint'>,
+  { checkpoint }: Pick<MirroredCheckpoint, 'checkpoint'>,
   from: bigint,
   read: (index: bigint, width: number) => Promise<readonly Uint8Array[]>,
 ): AsyncGenerator<readonly Uint8Array[]> {

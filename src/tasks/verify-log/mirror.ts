@@ -15,18 +15,18 @@ import {
 import {
   readMirror,
   tilesDamaged,
-  type SignedCheckpoint,
+  type MirroredCheckpoint,
   type StoredTiles,
 } from '../../server/storage/index.js'
 import { badInput } from '../../base/failures.js'
 
-export interface Mirror extends SignedCheckpoint {
+export interface AuditMirror extends MirroredCheckpoint {
   readonly directory: string
   readonly tiles: StoredTiles
 }
 
 /** Opens a mirror for reading, while another process may be writing it. Throws INPUT_INVALID if there is none. */
-export async function openMirror(directory: string, entriesFrom = 0n): Promise<Mirror> {
+export async function openMirror(directory: string, entriesFrom = 0n): Promise<AuditMirror> {
   const stored = await readMirror(directory, undefined, entriesFrom)
   if (stored !== null) return { directory, ...stored }
   throw badInput(
@@ -35,7 +35,7 @@ export async function openMirror(directory: string, entriesFrom = 0n): Promise<M
   )
 }
 
-type Source = Pick<Mirror, 'directory' | 'tiles' | 'checkpoint'>
+type Source = Pick<AuditMirror, 'directory' | 'tiles' | 'checkpoint'>
 
 /** Returns the root of the tree at `size`, after verifying that it is a prefix of the mirror's tree. */
 export async function rootAt(mirror: Source, size: bigint): Promise<Uint8Array> {

@@ -7,14 +7,14 @@ import {
   entryKey,
   LogReplay,
   renderStateProof,
-  type Difference,
+  type ReplayDifference,
   type StateProof,
 } from '../../domain/queries/index.js'
 import { plainReason } from '../../domain/wording/index.js'
 import { documentBytesMax } from '../../domain/formats/index.js'
 import { badInput, unlessRefused } from '../../base/failures.js'
 import type { LogSource } from './log-source.js'
-import { inclusionIn, type Mirror } from './mirror.js'
+import { inclusionIn, type AuditMirror } from './mirror.js'
 
 interface Replayed {
   readonly replay: LogReplay
@@ -74,7 +74,7 @@ async function replayUpTo(
   return replay
 }
 
-function failure({ index, why, ...values }: Difference): CountersignError {
+function failure({ index, why, ...values }: ReplayDifference): CountersignError {
   const details = { index, why, ...values }
   return new CountersignError('REPLAY_DIFFERS', `Leaf ${index}: ${plainReason(why)}.`, {
     details,
@@ -91,7 +91,7 @@ interface ProvenState {
  * size. Throws REPLAY_DIFFERS, REPLAY_UNDECIDED or INPUT_INVALID.
  */
 export async function proveState(
-  mirror: Mirror,
+  mirror: AuditMirror,
   source: LogSource,
   options: {
     readonly path: string

@@ -5,11 +5,11 @@ import {
   cosignerName,
   parseCheckpoint,
   shortOrigin,
-  type Finding,
+  type ProofFinding,
   type ParsedCheckpoint,
   type ProofReport,
   type TrustPolicy,
-  type Verdict,
+  type ProofVerdict,
 } from '../../core/audit/index.js'
 import {
   checkCluster,
@@ -78,9 +78,9 @@ export function provenStateLine({ path, record }: StateProof): string {
  * signed one root and this node signed a different root for the same size.
  */
 export interface DivergenceReport {
-  readonly verdict: Verdict
+  readonly verdict: ProofVerdict
   readonly node: string
-  readonly findings: readonly Finding<'cluster' | 'node'>[]
+  readonly findings: readonly ProofFinding<'cluster' | 'node'>[]
 }
 
 const format = 'countersign.divergence.v1'
@@ -105,8 +105,8 @@ export function checkDivergence(
   const members = nodesAt(parseSigned(cluster).checkpoint.size, known, proof)
   const voters = members.filter(({ role }) => role === 'voter')
   const theirs = checkNote(cluster, origin, cosignersOf(voters, origin))
-  const findings: Finding<'cluster' | 'node'>[] = []
-  const say = (step: 'cluster' | 'node', verdict: Verdict, found: string): void => {
+  const findings: ProofFinding<'cluster' | 'node'>[] = []
+  const say = (step: 'cluster' | 'node', verdict: ProofVerdict, found: string): void => {
     findings.push({ step, verdict, found })
   }
   const of = `${theirs.signers} of ${voters.length} nodes`

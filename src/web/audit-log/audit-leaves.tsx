@@ -4,7 +4,7 @@ import { escapeLine } from '../../domain/wording/index.js'
 import { callWorker } from './call-worker.js'
 import { changeIn, type FoundLeaf, type FoundLeaves, type LeafFilter } from './find-leaves.js'
 import { leafSentence } from './leaf-sentence.js'
-import type { LogCheck } from './check-log.js'
+import type { ServedLogCheck } from './check-log.js'
 import type { Answer } from '../http.js'
 import { readToken } from '../keys/read-token.js'
 import { useSigner } from '../keys/signer.js'
@@ -13,7 +13,7 @@ import { Badge } from '../parts/badge.js'
 import { Time } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
-import { useLive, type ChangeRow } from '../store.js'
+import { useLive, type ListedChangeRow } from '../store.js'
 import { useSettled, valueIn } from '../settled.js'
 
 export interface LeafPosition {
@@ -30,7 +30,7 @@ export function Leaves({
   check,
   position,
 }: {
-  readonly check: LogCheck
+  readonly check: ServedLogCheck
   readonly position: LeafPosition
 }) {
   const latest = useLive(({ nodeState }) => nodeState?.changes) ?? noChanges
@@ -61,7 +61,7 @@ export function Leaves({
   )
 }
 
-const noChanges: readonly ChangeRow[] = []
+const noChanges: readonly ListedChangeRow[] = []
 
 /** Returns the title of a change, if its proposal is on this page. */
 function titleIn({ leaves }: FoundLeaves, changeId: string): string | undefined {
@@ -74,7 +74,7 @@ function titleIn({ leaves }: FoundLeaves, changeId: string): string | undefined 
 
 /** The previous result stays until the next one arrives. */
 function useLeaves(
-  { size, root }: LogCheck,
+  { size, root }: ServedLogCheck,
   { filter, before, leaf }: LeafPosition,
 ): Answer<FoundLeaves> {
   const signer = useSigner()

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { leafTypes, type LeafType } from '../../core/audit/index.js'
 import { plainWords } from '../../domain/wording/index.js'
 import { callWorker } from './call-worker.js'
-import type { LogCheck } from './check-log.js'
+import type { ServedLogCheck } from './check-log.js'
 import { recheckLog, pin, forgetLog, useLog, type Pinned, type WatchedLog } from './watched-log.js'
 import { Answered } from '../parts/answered.js'
 import { Badge, type Tone } from '../parts/badge.js'
@@ -134,7 +134,7 @@ function leafTypeText(type: LeafType): string {
 }
 
 /** Shows the browser's checks of the log: who signed it, and whether it was only appended to. */
-function Checks({ log, check }: { readonly log: WatchedLog; readonly check: LogCheck }) {
+function Checks({ log, check }: { readonly log: WatchedLog; readonly check: ServedLogCheck }) {
   return (
     <dl class="checks">
       <Signed check={check} pinned={log.pinned?.name ?? null} />
@@ -149,7 +149,13 @@ const verdicts: Readonly<Record<'valid' | 'undecided' | 'invalid', readonly [Ton
   invalid: ['bad', 'invalid signature'],
 }
 
-function Signed({ check, pinned }: { readonly check: LogCheck; readonly pinned: string | null }) {
+function Signed({
+  check,
+  pinned,
+}: {
+  readonly check: ServedLogCheck
+  readonly pinned: string | null
+}) {
   const { signed } = check
   const [tone, words] =
     signed === null ? (['plain', 'signatures not verified'] as const) : verdicts[signed.verdict]
@@ -179,7 +185,7 @@ function Signed({ check, pinned }: { readonly check: LogCheck; readonly pinned: 
   )
 }
 
-const growths: Readonly<Record<LogCheck['growth'], readonly [Tone, string]>> = {
+const growths: Readonly<Record<ServedLogCheck['growth'], readonly [Tone, string]>> = {
   first: ['plain', 'seen for the first time'],
   same: ['good', 'history unchanged'],
   grown: ['good', 'history unchanged'],
@@ -195,7 +201,7 @@ function Grown({
   check,
   seenBeforeMs,
 }: {
-  readonly check: LogCheck
+  readonly check: ServedLogCheck
   readonly seenBeforeMs: number | null
 }) {
   const { growth, sizeBefore } = check

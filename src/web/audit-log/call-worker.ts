@@ -2,7 +2,7 @@
 import type { Settled } from '../http.js'
 import { connectWorker } from '../workers.js'
 import type { FoundLeaves, LeafQuery } from './find-leaves.js'
-import type { LogCheck, SeenCheckpoint } from './check-log.js'
+import type { ServedLogCheck, SeenCheckpoint } from './check-log.js'
 
 const ask = connectWorker('worker')
 
@@ -10,7 +10,7 @@ export async function callWorker<Name extends keyof Calls>(
   call: Name,
   argument: Parameters<Calls[Name]>[0],
 ): Promise<Settled<Awaited<ReturnType<Calls[Name]>>>> {
-  const reply = (await ask({ call, argument })) as Reply
+  const reply = (await ask({ call, argument })) as WorkerReply
   if (reply.kind === 'failed') {
     const { code, message } = reply
     return { kind: 'failed', failure: { code, message, retryable: true } }
@@ -25,7 +25,7 @@ export interface Calls {
     readonly trust: string | null
     readonly before: SeenCheckpoint | null
     readonly token: string | null
-  }): Promise<LogCheck>
+  }): Promise<ServedLogCheck>
   leaves(query: LeafQuery): Promise<FoundLeaves>
   /** Returns what is wrong with a trust file, or null if it is usable. */
   checkTrust(text: string): Promise<string | null>
@@ -37,7 +37,7 @@ export interface WorkerRequest {
   readonly argument: unknown
 }
 
-export type Reply = { readonly number: number } & (
+export type WorkerReply = { readonly number: number } & (
   | { readonly kind: 'ready'; readonly value: unknown }
   | { readonly kind: 'failed'; readonly code: string; readonly message: string }
 )

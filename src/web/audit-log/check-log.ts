@@ -7,15 +7,15 @@ import {
   checkGrowth,
   parseCheckpoint,
   type CheckpointReport,
-  type Finding,
+  type ProofFinding,
   type Growth,
   type TrustPolicy,
-  type Verdict,
+  type ProofVerdict,
 } from '../../core/audit/index.js'
 import { decodeNodesProof, policyFor } from '../../core/audit/receipt/in-browser.js'
 import { maxOf } from '../../base/lists.js'
 import { parseNote, toHex } from '../../core/signing/index.js'
-import type { ServedLog, SignedCheckpoint } from './served-log.js'
+import type { ServedLog, ServedCheckpoint } from './served-log.js'
 
 /** A checkpoint that the browser has stored. The signed note is evidence against its signers. */
 export interface SeenCheckpoint {
@@ -24,15 +24,15 @@ export interface SeenCheckpoint {
   readonly atMs: number
 }
 
-export interface LogCheck {
+export interface ServedLogCheck {
   readonly origin: string
   readonly size: number
   readonly root: string
   readonly note: string
   /** Null without a trust policy. */
   readonly signed: {
-    readonly verdict: Verdict
-    readonly findings: readonly Finding[]
+    readonly verdict: ProofVerdict
+    readonly findings: readonly ProofFinding[]
     /** The names of the cosigners whose signatures are valid. */
     readonly by: readonly string[]
     /** The time of the newest cosignature, or null if there is none. */
@@ -52,7 +52,7 @@ export async function checkLog(
   policy: TrustPolicy | null,
   before: SeenCheckpoint | null,
   token: string | null,
-): Promise<LogCheck> {
+): Promise<ServedLogCheck> {
   const seen = await log.checkpoint()
   const { origin, size, root } = seen.checkpoint
   const check: Check = async (signed) => {
@@ -79,9 +79,9 @@ export async function checkLog(
 }
 
 /** Resolves with null if no trust policy is pinned. */
-type Check = (signed: Omit<SignedCheckpoint, 'text'>) => Promise<CheckpointReport | null>
+type Check = (signed: Omit<ServedCheckpoint, 'text'>) => Promise<CheckpointReport | null>
 
-interface CheckedCheckpoint extends Pick<SignedCheckpoint, 'checkpoint'> {
+interface CheckedCheckpoint extends Pick<ServedCheckpoint, 'checkpoint'> {
   readonly report: CheckpointReport | null
 }
 
@@ -102,7 +102,7 @@ async function growthSince(
   log: ServedLog,
   before: CheckedCheckpoint,
   now: CheckedCheckpoint,
-): Promise<LogCheck['growth']> {
+): Promise<ServedLogCheck['growth']> {
   if (before.checkpoint.origin !== now.checkpoint.origin) return 'other-log'
   const check = (): Promise<Growth> =>
     log.withHashes(now.checkpoint.size, (read) =>
@@ -127,7 +127,7 @@ function signedLater(before: CheckpointReport | null, now: CheckpointReport | nu
   )
 }
 
-function signedBy({ verdict, findings, cosignatures }: CheckpointReport): LogCheck['signed'] {
+function signedBy({ verdict, findings, cosignatures }: CheckpointReport): ServedLogCheck['signed'] {
   const times = cosignatures.map(({ seconds }) => Number(seconds) * 1000)
   return {
     verdict,

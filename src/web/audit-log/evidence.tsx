@@ -15,7 +15,7 @@ import {
   totalsOf,
   unendedText,
   verifyCommand,
-  type Scope,
+  type EvidenceScope,
 } from '../../tasks/evidence/index.js'
 import { plainReason } from '../../domain/wording/index.js'
 import { makeEvidence, type MadeEvidence } from './make-evidence.js'
@@ -32,7 +32,7 @@ type Work =
   | { readonly kind: 'idle' }
   | { readonly kind: 'working'; readonly progress: string }
   | { readonly kind: 'failed'; readonly failure: Failure }
-  | { readonly kind: 'done'; readonly asked: Scope; readonly made: MadeEvidence }
+  | { readonly kind: 'done'; readonly asked: EvidenceScope; readonly made: MadeEvidence }
 
 export function Evidence({ query }: { readonly query: Query }) {
   const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id)
@@ -152,7 +152,7 @@ function withWholeTimes(text: string) {
     .map((part, at) => (at % 2 === 0 ? part : <time key={at}>{part}</time>))
 }
 
-function Result({ asked, made }: { readonly asked: Scope; readonly made: MadeEvidence }) {
+function Result({ asked, made }: { readonly asked: EvidenceScope; readonly made: MadeEvidence }) {
   const { verdict, findings, evidence, files } = made
   const { scope, signedAt } = evidence
   const open = findings

@@ -12,11 +12,11 @@ import {
   proofLines,
   readersFolder,
   reportLines,
-  type Evidence,
+  type CheckedEvidence,
   type EvidenceCheck,
   type evidenceFiles,
-  type EvidenceSource,
-  type Scope,
+  type ProofSource,
+  type EvidenceScope,
 } from '../../tasks/evidence/index.js'
 import type { JsonObject } from '../../core/signing/index.js'
 import { fetchBytes, fetchJson, type Settled } from '../http.js'
@@ -27,7 +27,7 @@ import { ServedLog } from './served-log.js'
 import type { ChangesView, EntriesAnswer } from '../../server/api/status-port/index.js'
 
 export interface MadeEvidence extends Pick<EvidenceCheck, 'verdict' | 'findings'> {
-  readonly evidence: Evidence
+  readonly evidence: CheckedEvidence
   /** Without `evidence.hasProof`, the proof is empty. */
   readonly files: Readonly<Record<keyof typeof evidenceFiles, Blob>>
 }
@@ -44,7 +44,7 @@ interface Making {
 const linesPerBlob = 256
 
 /** Throws PROOF_INVALID, the node's errors, or the reason of `signal`. */
-export async function makeEvidence(scope: Scope, making: Making): Promise<MadeEvidence> {
+export async function makeEvidence(scope: EvidenceScope, making: Making): Promise<MadeEvidence> {
   const { clusterId, version, signal, hasProof } = making
   const onProgress = (text: string): void => {
     signal.throwIfAborted()
@@ -76,7 +76,7 @@ export async function makeEvidence(scope: Scope, making: Making): Promise<MadeEv
   return { verdict, findings, evidence, files }
 }
 
-async function servedSource(): Promise<EvidenceSource> {
+async function servedSource(): Promise<ProofSource> {
   const log = new ServedLog()
   const signed = await log.checkpoint()
   return {

@@ -23,7 +23,7 @@ import { parseNote, type Note } from '../../core/signing/index.js'
 import { addressOf } from '../addresses.js'
 import { ignoring } from '../../base/failures.js'
 
-export interface SignedCheckpoint {
+export interface ServedCheckpoint {
   readonly text: string
   readonly note: Note
   readonly checkpoint: ParsedCheckpoint
@@ -49,7 +49,7 @@ export class ServedLog {
   }
 
   /** Fetches the latest checkpoint, uncached. Throws LOG_UNAVAILABLE, CHECKPOINT_MALFORMED, or the node's error. */
-  async checkpoint(): Promise<SignedCheckpoint> {
+  async checkpoint(): Promise<ServedCheckpoint> {
     const bytes = await get('checkpoint', 'no-store')
     const note = parseNote(bytes)
     if (note.kind === 'refused') throw malformed(note.why)

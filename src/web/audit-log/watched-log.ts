@@ -7,7 +7,7 @@ import type { Answer } from '../http.js'
 import { readToken } from '../keys/read-token.js'
 import { createState } from '../state.js'
 import { callWorker } from './call-worker.js'
-import type { LogCheck, SeenCheckpoint } from './check-log.js'
+import type { ServedLogCheck, SeenCheckpoint } from './check-log.js'
 
 export interface Pinned {
   readonly name: string
@@ -16,7 +16,7 @@ export interface Pinned {
 }
 
 /** Two checkpoints that cannot both come from one append-only log. */
-export interface Alarm {
+export interface LogContradiction {
   readonly kind: 'other-root' | 'other-history' | 'set-back'
   readonly origin: string
   readonly atMs: number
@@ -28,7 +28,7 @@ export interface Alarm {
 interface StoredLog {
   readonly pinned: Pinned | null
   readonly seen: SeenCheckpoint | null
-  readonly alarm: Alarm | null
+  readonly alarm: LogContradiction | null
 }
 
 const storageKey = 'countersign.audit-log'
@@ -56,7 +56,7 @@ function writeStored(stored: StoredLog): void {
 
 /** The state to store after a check. An alarm stays until the user dismisses it. A log with another name is never stored
  * without asking: an attacker could rename the log to make browsers forget. */
-function storedAfter(stored: StoredLog, check: LogCheck, atMs: number): StoredLog {
+function storedAfter(stored: StoredLog, check: ServedLogCheck, atMs: number): StoredLog {
   const { growth, note, size, origin, sizeBefore, signed } = check
   const isAlarm = growth === 'other-root' || growth === 'other-history' || growth === 'set-back'
   if (isAlarm && stored.seen !== null && stored.alarm === null) {
@@ -71,7 +71,7 @@ function storedAfter(stored: StoredLog, check: LogCheck, atMs: number): StoredLo
 }
 
 export interface WatchedLog extends StoredLog {
-  readonly check: Answer<LogCheck>
+  readonly check: Answer<ServedLogCheck>
   /** When the previous checkpoint was seen, or null if the latest check was the first. */
   readonly seenBeforeMs: number | null
 }

@@ -4,7 +4,7 @@ import { jsonBytes } from '../../base/text.js'
 import { parseTrustPolicy, policyOfNodes, type TrustPolicy } from '../../core/audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { malformed, parsed, type Parsed } from '../../core/signing/index.js'
-import type { Calls, WorkerRequest, Reply } from './call-worker.js'
+import type { Calls, WorkerRequest, WorkerReply } from './call-worker.js'
 import { findLeaves } from './find-leaves.js'
 import { checkLog } from './check-log.js'
 import { ServedLog } from './served-log.js'
@@ -23,7 +23,7 @@ const calls: Calls = {
 
 addEventListener('message', ({ data }: MessageEvent<WorkerRequest>) => {
   const { number, call, argument } = data
-  const answer = (reply: Reply): void => {
+  const answer = (reply: WorkerReply): void => {
     postMessage(reply)
   }
   const work = async (): Promise<unknown> => calls[call](argument as never)

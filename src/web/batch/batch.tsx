@@ -6,15 +6,15 @@ import { linkedTitle } from '../../domain/promotions/index.js'
 import type { Signed } from '../changes/sign-shown.js'
 import { useSignatory, useSignatoryText } from '../changes/signatory.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
-import type { Obstacle } from '../keys/obstacles.js'
-import { useSigner, type Signer } from '../keys/signer.js'
+import type { SigningObstacle } from '../keys/obstacles.js'
+import { useSigner, type PageSigner } from '../keys/signer.js'
 import { Empty, FailureNote, Loading } from '../parts/answered.js'
 import { Notice, PageHeader, Panel } from '../parts/layout.js'
 import { TitleLink, UserText } from '../parts/user-text.js'
 import { useLive } from '../store.js'
 import { useSettled } from '../settled.js'
 import { ChangeInBatch } from './batch-change.js'
-import { loadBatch, type Entry, type LeftOut, type LoadedBatch } from './load-batch.js'
+import { loadBatch, type BatchEntry, type LeftOutChange, type LoadedBatch } from './load-batch.js'
 import { signBatch } from './sign-batch.js'
 
 export function Batch({ only }: Pick<RoundProps, 'only'>) {
@@ -40,7 +40,7 @@ export function Batch({ only }: Pick<RoundProps, 'only'>) {
 }
 
 interface RoundProps {
-  readonly signer: Signer
+  readonly signer: PageSigner
   /** Limits the review to this change and those that are linked to it. */
   readonly only: string | undefined
   /** Reads again what waits. */
@@ -66,7 +66,7 @@ function Round(props: RoundProps) {
   )
 }
 
-function LeftOutList({ items }: { readonly items: readonly LeftOut[] }) {
+function LeftOutList({ items }: { readonly items: readonly LeftOutChange[] }) {
   return (
     <Panel title="Not in this review" count={items.length}>
       <ul class="stack" aria-label="Not in this review">
@@ -95,7 +95,7 @@ function Review({
   const unnamed = entries.filter(
     (entry) => only !== undefined && entry.every(({ change }) => change.changeId !== only),
   )
-  const [unticked, setUnticked] = useState<readonly Entry[]>(unnamed)
+  const [unticked, setUnticked] = useState<readonly BatchEntry[]>(unnamed)
   const [results, setResults] = useState<ReadonlyMap<string, Signed>>(new Map())
   const [attempts, setAttempts] = useState(0)
   const [isSending, setSending] = useState(false)
@@ -104,12 +104,12 @@ function Review({
   const signsAs = useSignatoryText({ ...signatory, asserts: [] })
   const obstacleTo = useObstacles()
   const obstacle = obstacleTo('approve')
-  const obstacleOf = (entry: Entry): Obstacle | null =>
+  const obstacleOf = (entry: BatchEntry): SigningObstacle | null =>
     obstacle === null
       ? (entry.map(({ change }) => obstacleTo('approve', change)).find(Boolean) ?? null)
       : null
-  const resultOf = ({ change }: Entry[number]) => results.get(change.changeId)
-  const unsignedOf = (entry: Entry): Entry =>
+  const resultOf = ({ change }: BatchEntry[number]) => results.get(change.changeId)
+  const unsignedOf = (entry: BatchEntry): BatchEntry =>
     entry.filter((one) => resultOf(one)?.kind !== 'signed')
   const ticked = entries.filter((entry) => !unticked.includes(entry) && obstacleOf(entry) === null)
   const unsigned = ticked.map(unsignedOf).filter(({ length }) => length > 0)
@@ -125,7 +125,7 @@ function Review({
     setSending(false)
     setAttempts(attempts + 1)
   }
-  const toggle = (entry: Entry): void =>
+  const toggle = (entry: BatchEntry): void =>
     setUnticked(
       unticked.includes(entry) ? unticked.filter((one) => one !== entry) : [...unticked, entry],
     )

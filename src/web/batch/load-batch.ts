@@ -4,27 +4,27 @@ import { escapeLine } from '../../domain/wording/index.js'
 import { groupLinked } from '../../domain/promotions/index.js'
 import { planBatch } from '../../domain/review/index.js'
 import type { WaitingAnswer, WaitingRow } from '../../server/api/status-port/index.js'
-import { readWarnings, type Warnings } from '../changes/objections.js'
+import { readWarnings, type ObjectionWarnings } from '../changes/objections.js'
 import { verifiedDiffs } from '../changes/old-values.js'
 import { readOpened, type OpenedChange } from '../changes/open-answer.js'
-import { readVersions, type Versions } from '../changes/previous-versions.js'
+import { readVersions, type PreviousVersionList } from '../changes/previous-versions.js'
 import { waitingShownMax } from '../find/waiting.js'
 import { fetchJson } from '../http.js'
-import type { Signer } from '../keys/signer.js'
+import type { PageSigner } from '../keys/signer.js'
 import { routeWith } from '../routes.js'
 import { settle, valueIn } from '../settled.js'
 
 /** It has its warnings, since one that came later would move the button, and could be signed unseen. */
-type WarnedChange = OpenedChange & Warnings
+type WarnedChange = OpenedChange & ObjectionWarnings
 
 export interface BatchChange extends WarnedChange {
-  readonly versions: Versions
+  readonly versions: PreviousVersionList
 }
 
 /** One change, or those that are proven to make the same edits in several environments. */
-export type Entry = readonly BatchChange[]
+export type BatchEntry = readonly BatchChange[]
 
-export interface LeftOut {
+export interface LeftOutChange {
   readonly changes: readonly Pick<WaitingRow, 'changeId' | 'title'>[]
   /** Safe to print. */
   readonly why: string
@@ -32,20 +32,20 @@ export interface LeftOut {
 
 export interface LoadedBatch {
   /** In the order of signing. */
-  readonly entries: readonly Entry[]
-  readonly leftOut: readonly LeftOut[]
+  readonly entries: readonly BatchEntry[]
+  readonly leftOut: readonly LeftOutChange[]
   /** True if more changes wait than one review holds. */
   readonly hasMore: boolean
 }
 
 const entriesMax = 50
 
-export async function loadBatch(signer: Signer, only?: string): Promise<LoadedBatch> {
+export async function loadBatch(signer: PageSigner, only?: string): Promise<LoadedBatch> {
   const { person } = signer
   const route = routeWith('/waiting', { person, limit: waitingShownMax })
   const { own, others } = valueIn(await fetchJson<WaitingAnswer>(route, { cache: 'no-store' }))
   const found: WarnedChange[] = []
-  const leftOut: LeftOut[] = []
+  const leftOut: LeftOutChange[] = []
   const asked = own.changes.filter(({ needs }) => needs === 'approval')
   const claimed = groupLinked(asked)
   for (const changes of claimed) {
@@ -59,7 +59,7 @@ export async function loadBatch(signer: Signer, only?: string): Promise<LoadedBa
     if (mayBeNewer && row.approvedBy.includes(person)) found.push(await withWarnings(row, signer))
   }
   const plan = planBatch(found, person, only)
-  const entries: Entry[] = []
+  const entries: BatchEntry[] = []
   const wanted = claimed.find((rows) => rows.some(({ changeId }) => changeId === only)) ?? []
   const isWanted = ({ changeId }: { readonly changeId: string }): boolean =>
     only === undefined || wanted.some((row) => row.changeId === changeId)
@@ -76,7 +76,7 @@ export async function loadBatch(signer: Signer, only?: string): Promise<LoadedBa
 
 async function withWarnings(
   { changeId }: WaitingRow,
-  { person, clusterId }: Signer,
+  { person, clusterId }: PageSigner,
 ): Promise<WarnedChange> {
   const found = valueIn(await readOpened({ changeId, clusterId }, person))
   return { ...found, ...(await readWarnings(found)) }

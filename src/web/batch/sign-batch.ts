@@ -8,19 +8,19 @@ import {
 } from '../../domain/review/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { signShown, type Signed } from '../changes/sign-shown.js'
-import type { Signer } from '../keys/signer.js'
+import type { PageSigner } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
-import type { Entry } from './load-batch.js'
+import type { BatchEntry } from './load-batch.js'
 
 interface BatchSigning {
-  readonly signer: Signer
+  readonly signer: PageSigner
   readonly logTimeMs: number
   readonly notAfter: number
   readonly onResult: (changeId: string, result: Signed) => void
 }
 
 export async function signBatch(
-  entries: readonly Entry[],
+  entries: readonly BatchEntry[],
   { onResult, ...signing }: BatchSigning,
 ): Promise<void> {
   for (const entry of entries) {

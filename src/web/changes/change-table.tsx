@@ -14,19 +14,19 @@ import { EndTag } from '../parts/routine-tags.js'
 import { Table, type Column } from '../parts/table.js'
 import { Age } from '../parts/time.js'
 import { TitleLink } from '../parts/user-text.js'
-import { latestOf, useLive, type ChangeRow } from '../store.js'
+import { latestOf, useLive, type ListedChangeRow } from '../store.js'
 
-export const opened: Column<ChangeRow> = {
+export const opened: Column<ListedChangeRow> = {
   title: 'Opened',
   of: ({ openedAtMs }) => <Age ms={openedAtMs} />,
 }
 
-export const decided: Column<ChangeRow> = {
+export const decided: Column<ListedChangeRow> = {
   title: 'Decided',
   of: ({ decidedAtMs }) => (decidedAtMs === null ? '–' : <Age ms={decidedAtMs} />),
 }
 
-export function ChangeTable<Row extends ChangeRow>({
+export function ChangeTable<Row extends ListedChangeRow>({
   label,
   changes,
   state = { title: 'State', of: (change) => <State change={change} /> },
@@ -72,7 +72,7 @@ export function ChangeTable<Row extends ChangeRow>({
   )
 }
 
-function Named<Row extends ChangeRow>({
+function Named<Row extends ListedChangeRow>({
   linked: [change, ...later],
   marks,
 }: {
@@ -105,7 +105,7 @@ function Named<Row extends ChangeRow>({
   )
 }
 
-function Tags({ change }: { readonly change: ChangeRow }) {
+function Tags({ change }: { readonly change: ListedChangeRow }) {
   const { kind, risk, checks, trials = [] } = change
   const tried = trialSummaryText(trials)
   const blocking = summariesBesideTrials(checks, trials).filter(({ state }) => state !== 'passed')
@@ -130,7 +130,7 @@ function Tags({ change }: { readonly change: ChangeRow }) {
 }
 
 /** Each environment has its own rules, so each linked change has its own signatures. */
-function LinkedApprovals({ changes }: { readonly changes: readonly ChangeRow[] }) {
+function LinkedApprovals({ changes }: { readonly changes: readonly ListedChangeRow[] }) {
   return changes.map((change) => (
     <Fragment key={change.changeId}>
       {changes.length > 1 && <p class="quiet small">{escapeLine(linkedPlace(change))}</p>}
@@ -140,7 +140,7 @@ function LinkedApprovals({ changes }: { readonly changes: readonly ChangeRow[] }
 }
 
 /** For an emergency change, the ratifications follow the approvals. */
-function Approvals({ change }: { readonly change: ChangeRow }) {
+function Approvals({ change }: { readonly change: ListedChangeRow }) {
   const { approvedBy, rejectedBy, missing, ratification } = change
   const signed = [...new Set([...approvedBy, ...(ratification?.by ?? [])])]
   return (
@@ -150,7 +150,7 @@ function Approvals({ change }: { readonly change: ChangeRow }) {
 
 const rollingOut: ReadonlySet<string> = new Set(['running', 'held', 'paused'])
 
-export function State({ change: { state, end, rollout } }: { readonly change: ChangeRow }) {
+export function State({ change: { state, end, rollout } }: { readonly change: ListedChangeRow }) {
   return (
     <>
       <StateBadge of={{ state, end }} />

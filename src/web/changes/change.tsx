@@ -43,7 +43,7 @@ import { Notice, Panel } from '../parts/layout.js'
 import { momentText } from '../parts/moments.js'
 import { Related } from '../related/related.js'
 import { Sources } from './sources.js'
-import { Units } from '../parts/units.js'
+import { Replicas } from '../parts/units.js'
 import { updatedIndexOf, useLive } from '../store.js'
 import { useLooksForSimulation } from './simulation-looks.js'
 import { Trials } from './trials.js'
@@ -139,8 +139,12 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
   const person = useSigner()?.person
   const isReview = awaitsSignatures(change)
   const follows = isOpen(change) ? linkText(body) : undefined
-  const units = change.activation && (
-    <Units changeId={body.changeId} rules={change.rules} hasEnded={change.end?.state === 'ended'} />
+  const replicas = change.activation && (
+    <Replicas
+      changeId={body.changeId}
+      rules={change.rules}
+      hasEnded={change.end?.state === 'ended'}
+    />
   )
   const login = useLoginVerdict(body, isOpen(change) ? opened.idToken : undefined)
   return (
@@ -167,7 +171,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
         <div class="content stack">
           {isRolledBack(change) && <RollbackNotice changeId={body.changeId} />}
           <Related to={{ changeId: body.changeId }} />
-          {!isReview && units}
+          {!isReview && replicas}
           {login !== undefined && (
             <Notice tone={login.keyId === undefined ? 'bad' : 'good'}>{login.text}</Notice>
           )}
@@ -186,7 +190,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
           <Values shown={shown} />
         </div>
         <div class="content change-rest stack">
-          {isReview && units}
+          {isReview && replicas}
           <Forecast key={contentDigest} of={change} />
           <Timing change={change} />
           <Conditions terms={furtherTerms(body)} />

@@ -5,7 +5,7 @@ import { escapeLine } from '../../domain/wording/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import type { Failure } from '../http.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
-import { useSigner, type Signer } from '../keys/signer.js'
+import { useSigner, type PageSigner } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Field, submitTo } from '../parts/layout.js'
 import type { OpenedChange } from './open-answer.js'
@@ -15,15 +15,18 @@ import { useSignatory, useSignatoryText } from './signatory.js'
 /** Drafts by person, change and path, kept while the page is open, because people look things up while writing. */
 const unsent = new Map<string, string>()
 
-const draftKey = ({ person }: Signer, { changeId }: ChangeView, path: string | undefined): string =>
-  `${person} ${changeId} ${path ?? ''}`
+const draftKey = (
+  { person }: PageSigner,
+  { changeId }: ChangeView,
+  path: string | undefined,
+): string => `${person} ${changeId} ${path ?? ''}`
 
-export const hasDraft = (signer: Signer | null, change: ChangeView, path: string): boolean =>
+export const hasDraft = (signer: PageSigner | null, change: ChangeView, path: string): boolean =>
   signer !== null && unsent.has(draftKey(signer, change, path))
 
 export const commentFieldId = 'new-comment'
 
-function isAtLimit({ comments = [] }: ChangeView, signer: Signer): boolean {
+function isAtLimit({ comments = [] }: ChangeView, signer: PageSigner): boolean {
   const own = comments.filter(({ person }) => person === signer.person)
   return own.length >= limits.commentsPerPersonMax
 }
@@ -56,7 +59,7 @@ export function NewComment({ shown }: { readonly shown: OpenedChange }) {
 
 interface FormProps {
   readonly shown: OpenedChange
-  readonly signer: Signer
+  readonly signer: PageSigner
   readonly path?: string
   /** Set for a form that was opened on request. Called when its comment is signed or discarded. */
   readonly close?: () => void

@@ -1,12 +1,12 @@
 /** The signed fields of a change besides its values: origin, deployment, timing and rollback. */
 import type { ComponentChildren } from 'preact'
-import { unitReportsTrigger, type ProposeBody } from '../../core/approval/index.js'
+import { replicaReportsTrigger, type ProposeBody } from '../../core/approval/index.js'
 import {
   conditionTerms,
   fieldTerms,
   originTerms,
   planDiff,
-  type Term,
+  type SignedTerm,
   type TermContext,
 } from '../../domain/review/index.js'
 import { describeRollback, ungrantedPlanText } from '../../domain/rollbacks/index.js'
@@ -26,7 +26,7 @@ export function inLocalTime(body: ProposeBody): TermContext {
 }
 
 export function termRows(
-  terms: readonly Term[],
+  terms: readonly SignedTerm[],
 ): readonly (readonly [name: string, value: ComponentChildren])[] {
   return terms.map(({ name, lines }) => [
     capitalised(name),
@@ -51,15 +51,15 @@ export function TermLine({
 }
 
 /** Returns the signed fields that neither the header nor the difference shows. */
-export function furtherTerms(body: ProposeBody): readonly Term[] {
+export function furtherTerms(body: ProposeBody): readonly SignedTerm[] {
   const context = inLocalTime(body)
   const isPlainAuthor = body.sponsor === undefined && body.provenance === undefined
-  const isInHeader = ({ name }: Term): boolean =>
+  const isInHeader = ({ name }: SignedTerm): boolean =>
     name === 'ticket' || (name === 'author' && isPlainAuthor)
   return [...originTerms(context).filter((term) => !isInHeader(term)), ...conditionTerms(context)]
 }
 
-export function Conditions({ terms }: { readonly terms: readonly Term[] }) {
+export function Conditions({ terms }: { readonly terms: readonly SignedTerm[] }) {
   if (terms.length === 0) return null
   return (
     <Panel title="Also signed" class="change-terms">
@@ -126,11 +126,11 @@ export function RollbackTerms({
 }) {
   const { head, details } = describeRollback(rollback, { nowMs: Date.now(), isStaged, stepsMax })
   const isGranted = rollback.state === 'planned' || rollback.state === 'open'
-  const signals = rollback.triggers.filter((name) => isGranted && name !== unitReportsTrigger)
-  const watched = `watches the metrics ${signals.map(escapeLine).join(', ')}`
+  const metrics = rollback.triggers.filter((name) => isGranted && name !== replicaReportsTrigger)
+  const watched = `watches the metrics ${metrics.map(escapeLine).join(', ')}`
   return (
     <div class="clauses">
-      <AdvicePhrases of={[head, ...details, ...(signals.length === 0 ? [] : [watched])]} />
+      <AdvicePhrases of={[head, ...details, ...(metrics.length === 0 ? [] : [watched])]} />
     </div>
   )
 }

@@ -12,7 +12,7 @@ import {
   questionOf,
   rulesText,
   splitIntoFiles,
-  type Move,
+  type ReviewMove,
 } from '../../domain/review/index.js'
 import { escapeLine, plainWords } from '../../domain/wording/index.js'
 import {
@@ -26,7 +26,7 @@ import { coverageText } from '../../domain/risk/index.js'
 import { shortCode } from '../../core/signing/index.js'
 import type { Failure } from '../http.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
-import type { Signer } from '../keys/signer.js'
+import type { PageSigner } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Unbroken } from '../parts/diff-line.js'
 import { Field, Notice, submitTo } from '../parts/layout.js'
@@ -57,7 +57,7 @@ interface ConfirmProps {
   readonly shown: OpenedChange
   /** The latest state from the node. */
   readonly latest: OpenedChange
-  readonly signer: Signer
+  readonly signer: PageSigner
   /** A comment that was typed in an earlier dialog and not signed. */
   readonly comment: string
   /** `outcome` says what was signed, or why not, and is null for a cancel. `kept` is the typed comment, unless it was discarded. */
@@ -381,7 +381,7 @@ export function Moved({
   revision,
   onReview,
 }: {
-  readonly moves: readonly Move[]
+  readonly moves: readonly ReviewMove[]
   /** The latest revision. */
   readonly revision: number
   readonly onReview: () => void

@@ -17,20 +17,20 @@ import { useLive } from '../store.js'
 import { nodeClient } from '../node-client.js'
 import { settle, useSettled } from '../settled.js'
 import type { OpenedChange } from './open-answer.js'
-import { readSourceUnits, SourceFailure } from './source-failure.js'
+import { readSourceReplicas, SourceFailure } from './source-failure.js'
 
 /** The warnings that take further requests to the node. */
-export interface Warnings {
-  readonly sourceUnits: Awaited<ReturnType<typeof readSourceUnits>>
+export interface ObjectionWarnings {
+  readonly sourceUnits: Awaited<ReturnType<typeof readSourceReplicas>>
   readonly leftOut: readonly string[]
   readonly otherVersions: readonly string[]
   readonly objections: Awaited<ReturnType<typeof earlierObjections>>
 }
 
-export async function readWarnings(shown: OpenedChange): Promise<Warnings> {
+export async function readWarnings(shown: OpenedChange): Promise<ObjectionWarnings> {
   const { change, opened } = shown
   const [sourceUnits, leftOut, otherVersions, objections] = await Promise.all([
-    readSourceUnits(change),
+    readSourceReplicas(change),
     readLeftOut(shown),
     readOtherVersions(shown),
     earlierObjections(nodeClient, change, opened.body),
@@ -40,7 +40,7 @@ export async function readWarnings(shown: OpenedChange): Promise<Warnings> {
 
 interface Props {
   /** Warnings that were read with the change are shown at once, until newer ones arrive. */
-  readonly shown: OpenedChange & Partial<Warnings>
+  readonly shown: OpenedChange & Partial<ObjectionWarnings>
 }
 
 /** What speaks against signing, apart from the content. */

@@ -4,7 +4,7 @@ import { keepsRunningText } from '../../domain/deployments/words/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import {
   curedText,
-  isExplainedByUnits,
+  isExplainedByReplicas,
   rolloutPhrase,
   selectionText,
   stageText,
@@ -131,7 +131,7 @@ function Rollout({
   const isOver = state === 'everywhere' || state === 'ended'
   // This node may be content with the replicas, while too few others are.
   const holds = change.explanation.blocked.filter(
-    (hold) => state === 'held' || !isExplainedByUnits(hold),
+    (hold) => state === 'held' || !isExplainedByReplicas(hold),
   )
   const cured = curedText(rollout)
   const selected = selectionText(rollout)

@@ -6,9 +6,9 @@ import { nodeClient } from '../node-client.js'
 import { useSettled } from '../settled.js'
 import type { OpenedChange } from './open-answer.js'
 
-export type Versions = Awaited<ReturnType<typeof previousVersions>>
+export type PreviousVersionList = Awaited<ReturnType<typeof previousVersions>>
 
-export function readVersions({ change, opened }: OpenedChange): Promise<Versions> {
+export function readVersions({ change, opened }: OpenedChange): Promise<PreviousVersionList> {
   return previousVersions(nodeClient, change, opened.body)
 }
 
@@ -26,7 +26,7 @@ export function PreviousVersions({ shown }: { readonly shown: OpenedChange }) {
   )
 }
 
-export function VersionList({ versions }: { readonly versions: Versions }) {
+export function VersionList({ versions }: { readonly versions: PreviousVersionList }) {
   return versions.map(({ text, source: facts }, at) => (
     <div key={at} class="diff-document">
       <p>{text}</p>

@@ -40,7 +40,7 @@ export function RiskLine({ shown: { change, report } }: { readonly shown: Opened
   if (signed === undefined) return <p class="quiet">It has no risk report.</p>
   if (report === null) return <WithoutDetails tier={signed.tier} />
   const label = raisedRiskText(report) ?? `Risk: ${riskLabel(report.tier, report)}`
-  return <Verdict report={report} paths={change.paths} label={`${capitalised(label)}.`} />
+  return <RiskVerdict report={report} paths={change.paths} label={`${capitalised(label)}.`} />
 }
 
 export function WithoutDetails({ tier }: { readonly tier: Severity }) {
@@ -73,7 +73,7 @@ export function RiskSummary({
   const facts = basisFacts(basis)
   return (
     <Fold title="Risk" class="risk" gist={gistOf(report, label)} isOpen={isOpen}>
-      <Verdict report={report} paths={paths} label={label} />
+      <RiskVerdict report={report} paths={paths} label={label} />
       {facts.length + reasons.length > 0 && (
         <details>
           <summary>What the report went by</summary>
@@ -108,7 +108,7 @@ function gistOf({ tier, findings }: RiskReport, label: string): string {
 const isAbout = ({ path }: Finding, paths: readonly string[]): boolean =>
   path !== undefined && paths.includes(path)
 
-function Verdict({
+function RiskVerdict({
   report,
   paths,
   label,

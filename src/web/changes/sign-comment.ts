@@ -4,14 +4,14 @@ import { composeComment } from '../../client/api/in-browser.js'
 import { verifiedComment } from '../../domain/changes/index.js'
 import type { Signatory } from '../../domain/review/index.js'
 import type { Settled } from '../http.js'
-import { send, type Signer } from '../keys/signer.js'
+import { send, type PageSigner } from '../keys/signer.js'
 import { settle, valueIn } from '../settled.js'
 import { readOpened, type OpenedChange } from './open-answer.js'
 import { checkTexts } from './secret-texts.js'
 
 interface Comment {
   readonly shown: OpenedChange
-  readonly signer: Signer
+  readonly signer: PageSigner
   /** The signer and the expiry, as the person was shown them. */
   readonly signatory: Signatory
   readonly text: string

@@ -14,7 +14,7 @@ import { meaningOf, type ChangeAction } from '../../domain/changes/index.js'
 import { refuseUnread } from '../../domain/differences/index.js'
 import type { ChangeAnswer } from '../../server/api/status-port/index.js'
 import { failureOf, fetchJson, type Failure, type Settled } from '../http.js'
-import { send, type Signer, type Submitted } from '../keys/signer.js'
+import { send, type PageSigner, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
 import { changePath, openAnswer, type OpenedChange } from './open-answer.js'
 import { checkTexts } from './secret-texts.js'
@@ -24,7 +24,7 @@ interface Signing {
   readonly action: ChangeAction
   /** The change as it was shown in the prompt. */
   readonly shown: OpenedChange
-  readonly signer: Signer
+  readonly signer: PageSigner
   /** Empty if there is no comment. */
   readonly comment: string
   /** The latest log time from the node. */
@@ -46,7 +46,7 @@ export type Signed =
 
 export interface NodeCalls {
   readonly read: (path: string) => Promise<Settled<ChangeAnswer>>
-  readonly send: (message: Composed<object>, signer: Signer) => Promise<Settled<Submitted>>
+  readonly send: (message: Composed<object>, signer: PageSigner) => Promise<Settled<Submitted>>
 }
 
 const thisNode: NodeCalls = { read: (path) => fetchJson(path, { cache: 'no-store' }), send }

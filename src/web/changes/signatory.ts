@@ -2,7 +2,7 @@
 import { useMemo } from 'preact/hooks'
 import { clocksDifferMs, notAfterBy } from '../../client/api/in-browser.js'
 import { signatoryText, type ShownSignatory, type Signatory } from '../../domain/review/index.js'
-import type { Signer } from '../keys/signer.js'
+import type { PageSigner } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
 import { useLive } from '../store.js'
 
@@ -19,7 +19,10 @@ export function useSignatoryText(signatory: ShownSignatory): string {
 /**
  * The expiry stays fixed while the person reads. It is renewed when `attempt` changes, since the page may have slept.
  */
-export function useSignatory({ clusterId, person, keyId }: Signer, attempt: unknown): Signatory {
+export function useSignatory(
+  { clusterId, person, keyId }: PageSigner,
+  attempt: unknown,
+): Signatory {
   const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
   const isAhead = logTimeMs > Date.now() + clocksDifferMs
   const notAfter = useMemo(() => notAfterBy(Date.now(), logTimeMs), [isAhead, attempt])

@@ -1,4 +1,4 @@
-/** Warns that units fail with the values that a change promotes. */
+/** Warns that replicas fail with the values that a change promotes. */
 import { adoptionText } from '../../domain/rollouts/words/index.js'
 import { findSourceFailure } from '../../domain/promotions/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
@@ -13,7 +13,9 @@ const sourcesAskedMax = 20
 const refreshMs = 5000
 
 /** Leaves out the sources of which the node cannot say. */
-export async function readSourceUnits({ sources = [] }: ChangeView): Promise<readonly Adoption[]> {
+export async function readSourceReplicas({
+  sources = [],
+}: ChangeView): Promise<readonly Adoption[]> {
   const found: Adoption[] = []
   for (const { changeId } of sources.slice(0, sourcesAskedMax)) {
     const answer = await fetchJson<Adoption>(`/changes/${changeId}/adoption`)
@@ -30,7 +32,7 @@ interface Props {
 
 export function SourceFailure({ change, known = [] }: Props) {
   const version = [change.contentDigest, useBeat(refreshMs)].join()
-  const answer = useRefreshed(() => readSourceUnits(change), version)
+  const answer = useRefreshed(() => readSourceReplicas(change), version)
   const failure = findSourceFailure({
     change,
     sourceUnits: answer.kind === 'ready' ? answer.value : known,

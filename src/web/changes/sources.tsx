@@ -2,11 +2,11 @@
 import { stoodSentences } from '../../domain/promotions/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { Fold } from '../parts/layout.js'
-import { shortTimeText, Units } from '../parts/units.js'
+import { shortTimeText, Replicas } from '../parts/units.js'
 import { TitleLink } from '../parts/user-text.js'
 
-/** The page asks again and again for the units of each. */
-const withUnitsMax = 5
+/** The page asks again and again for the replicas of each. */
+const withReplicasMax = 5
 
 export function Sources({ change: { sources = [] } }: { readonly change: ChangeView }) {
   const [first] = sources
@@ -25,7 +25,7 @@ export function Sources({ change: { sources = [] } }: { readonly change: ChangeV
             <TitleLink of={source} />
           </p>
           <p>{stood(source)}</p>
-          {at < withUnitsMax && <Units changeId={source.changeId} title="Its replicas now" />}
+          {at < withReplicasMax && <Replicas changeId={source.changeId} title="Its replicas now" />}
         </div>
       ))}
     </Fold>

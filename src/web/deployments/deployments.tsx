@@ -12,7 +12,7 @@ import { PageHeader, Panel } from '../parts/layout.js'
 import { Table } from '../parts/table.js'
 import { linkTo, type Query } from '../routes.js'
 import { ServicesOfPath } from '../services/links.js'
-import { useLive, type Live } from '../store.js'
+import { useLive, type LiveState } from '../store.js'
 import { historyColumns, keyOf } from './columns.js'
 import { Targets } from './targets.js'
 import { Waiting } from './waiting.js'
@@ -97,7 +97,7 @@ function asInChange(word: string): string {
 }
 
 /** Returns a version that changes when a deployment is updated, and not with every other change. */
-function versionOf({ nodeState }: Live): string {
+function versionOf({ nodeState }: LiveState): string {
   const latest = nodeState?.changes.filter(({ paths }) =>
     paths.some((path) => path.startsWith(deploymentsPrefix)),
   )

@@ -10,20 +10,20 @@ import { nodeClient } from '../node-client.js'
 import { Panel } from '../parts/layout.js'
 import { linkTo } from '../routes.js'
 import { useRefreshed, useValuesVersion } from '../settled.js'
-import type { ChangeRow } from '../store.js'
+import type { ListedChangeRow } from '../store.js'
 
 export function Waiting({
   changes,
   more,
 }: {
-  readonly changes: readonly ChangeRow[]
+  readonly changes: readonly ListedChangeRow[]
   /** The link to all of them, if these are only the first. */
   readonly more: string | null
 }) {
   const answer = useRefreshed(() => readPolicies(nodeClient), useValuesVersion())
   const governed = answer.kind === 'ready' ? answer.value : undefined
   const urgent = new Set(changes.flatMap(({ kind, paths }) => (kind === 'emergency' ? paths : [])))
-  const mayHurry = ({ kind, paths }: ChangeRow): boolean =>
+  const mayHurry = ({ kind, paths }: ListedChangeRow): boolean =>
     kind === 'config' &&
     !paths.every((path) => urgent.has(path)) &&
     paths.every((path) => governed !== undefined && hasEmergencyRule(governed, path))

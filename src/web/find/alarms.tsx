@@ -5,16 +5,16 @@ import { Notice } from '../parts/layout.js'
 import { Time } from '../parts/time.js'
 import { TitleLink } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
-import { isAboutUnits } from '../services/links.js'
-import { useLive, type StatusView } from '../store.js'
+import { isAboutReplicas } from '../services/links.js'
+import { useLive, type HttpStatusView } from '../store.js'
 
 /** These notes have rows of their own, with a link. */
 const linkedNotes: readonly string[] = ['incident', 'emergency-overdue', 'rollout-held']
 
-export function Alarms({ status }: { readonly status: StatusView }) {
-  const { verdict, badSignals: signals, unratified, rollouts, ongoingIncidents } = status
+export function Alarms({ status }: { readonly status: HttpStatusView }) {
+  const { verdict, badSignals: metrics, unratified, rollouts, ongoingIncidents } = status
   const incidents = useLive(({ nodeState }) => nodeState?.incidents) ?? []
-  // Signals and incidents have rows of their own, with a link.
+  // Metrics and incidents have rows of their own, with a link.
   const alarms = verdict.reasons.filter(({ kind }) => kind !== 'bad-signal')
   const open = incidents.filter(
     ({ state, recoveredAt }) => state === 'open' && recoveredAt === undefined,
@@ -26,7 +26,7 @@ export function Alarms({ status }: { readonly status: StatusView }) {
   const overdue = unratified.filter(({ state }) => state === 'overdue')
   const stopped = rollouts.filter(({ state }) => state === 'held' || state === 'paused')
   const notes = (verdict.notes ?? []).filter(({ kind }) => !linkedNotes.includes(kind))
-  const isCalm = [alarms, signals, open, ongoing, overdue, stopped].every(
+  const isCalm = [alarms, metrics, open, ongoing, overdue, stopped].every(
     ({ length }) => length === 0,
   )
   if (isCalm && notes.length === 0) return null
@@ -38,7 +38,7 @@ export function Alarms({ status }: { readonly status: StatusView }) {
             {text} {detail}
           </li>
         ))}
-        {signals.map(({ name, state, since }) => (
+        {metrics.map(({ name, state, since }) => (
           <li key={name}>
             {name} {state} since <Time ms={since} isShort />.{' '}
             <a href={linkTo(['timeline'], { at: Math.round(since) })}>What changed before?</a>
@@ -69,7 +69,7 @@ export function Alarms({ status }: { readonly status: StatusView }) {
           </li>
         ))}
       </ul>
-      {alarms.some(isAboutUnits) && (
+      {alarms.some(isAboutReplicas) && (
         <p>
           <a href={linkTo(['services'])}>See which change each replica runs</a>
         </p>

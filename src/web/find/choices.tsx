@@ -8,11 +8,11 @@ import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { serviceLink, useKnownServices } from '../services/links.js'
 import { matchesSearch } from '../services/select.js'
-import { useLive, type ChangeRow } from '../store.js'
+import { useLive, type ListedChangeRow } from '../store.js'
 import { useSearch, type SearchResult } from './search.js'
 import { parseSearch } from './parse-search.js'
 
-export interface Choice {
+export interface FindChoice {
   readonly href: string
   readonly name: ComponentChildren
   readonly facts?: ComponentChildren
@@ -20,7 +20,7 @@ export interface Choice {
 
 interface Choices {
   /** Only groups that have results. */
-  readonly groups: readonly { readonly name: string; readonly choices: readonly Choice[] }[]
+  readonly groups: readonly { readonly name: string; readonly choices: readonly FindChoice[] }[]
   /** True once later results cannot replace the first choice. */
   readonly isReady: boolean
   readonly status: string
@@ -107,7 +107,14 @@ function statusOf({ changes, next, searched, isRunning, failure }: SearchResult)
   return `${count} among the latest ${searched.toLocaleString('en')}. Older ones were not searched.`
 }
 
-function changeChoice({ changeId, title, state, end, author, openedAtMs }: ChangeRow): Choice {
+function changeChoice({
+  changeId,
+  title,
+  state,
+  end,
+  author,
+  openedAtMs,
+}: ListedChangeRow): FindChoice {
   return {
     href: linkTo(['changes', changeId]),
     name: <UserText of={title} />,
@@ -120,7 +127,7 @@ function changeChoice({ changeId, title, state, end, author, openedAtMs }: Chang
   }
 }
 
-function valueChoice({ path, excerpt }: ValuesAnswer['values'][number]): Choice {
+function valueChoice({ path, excerpt }: ValuesAnswer['values'][number]): FindChoice {
   return {
     href: linkTo(['value'], { path }),
     name: <code>{escapeLine(path)}</code>,

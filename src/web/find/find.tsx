@@ -3,7 +3,7 @@
  */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { FailureNote } from '../parts/answered.js'
-import { useChoices, type Choice } from './choices.js'
+import { useChoices, type FindChoice } from './choices.js'
 import { Lens, typingMs } from './search-field.js'
 import { typedLengthMax } from './search.js'
 
@@ -58,12 +58,12 @@ function FindDialog({ onClose }: { readonly onClose: () => void }) {
     0,
     choices.findIndex(({ href }) => href === picked),
   )
-  const idOf = (choice: Choice | undefined) => choice && `find-${choices.indexOf(choice)}`
+  const idOf = (choice: FindChoice | undefined) => choice && `find-${choices.indexOf(choice)}`
   const close = (): void => {
     dialog.current?.close()
     onClose()
   }
-  const go = ({ href }: Choice): void => {
+  const go = ({ href }: FindChoice): void => {
     close()
     location.hash = href
   }

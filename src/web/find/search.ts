@@ -1,7 +1,7 @@
 import type { ChangesView, SearchAnswer } from '../../server/api/status-port/index.js'
 import { useAnswer, type Failure } from '../http.js'
 import { givenValues, routeWith, type QueryValues } from '../routes.js'
-import type { ChangeRow } from '../store.js'
+import type { ListedChangeRow } from '../store.js'
 import { useSteps } from './steps.js'
 import { parseSearch } from './parse-search.js'
 
@@ -19,7 +19,7 @@ interface SearchRequest {
 }
 
 export interface SearchResult {
-  readonly changes: readonly ChangeRow[]
+  readonly changes: readonly ListedChangeRow[]
   /** The cursor for older changes, or null if there are none. */
   readonly next: string | null
   /** The number of changes searched so far. */

@@ -10,7 +10,7 @@ interface Step {
   readonly revision: number
 }
 
-export interface Steps<S> {
+export interface FindSteps<S> {
   /** The steps so far. Those of the previous request stay until the first new one arrives, to avoid flicker. */
   readonly steps: readonly S[]
   /** True if `steps` belong to the current request. */
@@ -29,7 +29,7 @@ export function useSteps<S extends Step>(
     readonly stepsMax?: number | undefined
     readonly version?: number | string
   },
-): Steps<S> {
+): FindSteps<S> {
   const { limit, countOf, version, stepsMax = 100 } = how
   const pathOf = (more: Readonly<Record<string, string>>): string =>
     `${request?.route ?? ''}?${new URLSearchParams({ ...request?.query, ...more }).toString()}`

@@ -9,16 +9,16 @@ import {
 } from '../../domain/flags/index.js'
 import { escapeLine } from '../../domain/wording/index.js'
 
-export interface Comparison {
+export interface ConditionComparison {
   readonly label: string
   readonly test: Condition['test']
   readonly not?: true
   readonly bound?: BoundName
 }
 
-const isOneOf: Comparison = { label: 'is one of', test: 'is' }
+const isOneOf: ConditionComparison = { label: 'is one of', test: 'is' }
 
-export const comparisons: readonly Comparison[] = [
+export const comparisons: readonly ConditionComparison[] = [
   isOneOf,
   { label: 'is none of', test: 'is', not: true },
   { label: 'begins with', test: 'startsWith' },
@@ -43,7 +43,7 @@ export const comparisons: readonly Comparison[] = [
 
 export interface ConditionDraft {
   readonly attribute: string
-  readonly comparison: Comparison
+  readonly comparison: ConditionComparison
   /** A bound, or values with commas between them. */
   readonly values: string
   readonly ignoreCase: boolean

@@ -1,8 +1,8 @@
 /** One condition in the editor of a rule. */
 import { Field } from '../parts/layout.js'
-import { comparisons, type Comparison, type ConditionDraft } from './condition-drafts.js'
+import { comparisons, type ConditionComparison, type ConditionDraft } from './condition-drafts.js'
 
-const examples: Readonly<Record<Comparison['test'], string>> = {
+const examples: Readonly<Record<ConditionComparison['test'], string>> = {
   is: 'globex, initech',
   startsWith: 'test-',
   endsWith: '@acme.com',

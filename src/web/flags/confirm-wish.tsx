@@ -5,7 +5,7 @@ import { escapeLine } from '../../domain/wording/index.js'
 import { valueIn } from '../../domain/differences/index.js'
 import { Differences } from '../changes/differences.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
-import type { Signer } from '../keys/signer.js'
+import type { PageSigner } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Notice, submitTo } from '../parts/layout.js'
 import { TitleLink } from '../parts/user-text.js'
@@ -20,7 +20,7 @@ export function ConfirmWish({
   close,
 }: {
   readonly covered: CoveredWish
-  readonly signer: Signer
+  readonly signer: PageSigner
   /** Gets the id of the change, if one was signed. */
   readonly close: (changeId?: string) => void
 }) {

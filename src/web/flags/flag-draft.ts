@@ -51,7 +51,7 @@ export function newVariant(others: readonly VariantDraft[]): VariantDraft {
   return { key, name: '', kind, text: kind === 'boolean' ? 'true' : '' }
 }
 
-export const nameOf = (variants: readonly VariantDraft[], key: string): string =>
+export const variantName = (variants: readonly VariantDraft[], key: string): string =>
   variants.find((one) => one.key === key)?.name ?? key
 
 export function problemOfVariant(
@@ -78,9 +78,9 @@ export function flagValueOf({ written, variants, rules, otherwise }: FlagDraft):
     ({ name, kind, text }) =>
       [name, kind === 'string' ? text : (JSON.parse(text) as Json)] as const,
   )
-  const flag = { variants: Object.fromEntries(values), otherwise: nameOf(variants, otherwise) }
+  const flag = { variants: Object.fromEntries(values), otherwise: variantName(variants, otherwise) }
   return withRules(
     hasVariants(written) ? flag : written,
-    rules.map((rule) => ({ ...ruleOf(rule), variant: nameOf(variants, rule.variant) })),
+    rules.map((rule) => ({ ...ruleOf(rule), variant: variantName(variants, rule.variant) })),
   )
 }

@@ -5,7 +5,7 @@ import { Field } from '../parts/layout.js'
 import { linkTo } from '../routes.js'
 import { noCondition, type ConditionDraft } from './condition-drafts.js'
 import { ConditionFields } from './condition-fields.js'
-import { nameOf, type FlagDraft, type VariantDraft } from './flag-draft.js'
+import { variantName, type FlagDraft, type VariantDraft } from './flag-draft.js'
 import { newRule, problemOf, type RuleDraft } from './rule-drafts.js'
 import { Variants } from './variants.js'
 
@@ -100,7 +100,7 @@ function RuleFields(props: RuleProps) {
         <Terms {...props} />
       ) : (
         <>
-          <p>{ruleText({ ...rule.kept, variant: nameOf(variants, rule.variant) })}.</p>
+          <p>{ruleText({ ...rule.kept, variant: variantName(variants, rule.variant) })}.</p>
           <p class="quiet">These fields cannot show its values, so this rule is kept as it is.</p>
         </>
       )}

@@ -1,6 +1,6 @@
 /** Converts a flag's rules to the fields of their editor and back. What nobody has edited stays exactly as it was written. */
 import type { JsonObject } from '../../core/signing/index.js'
-import type { Rule, Ruled } from '../../domain/flags/index.js'
+import type { FlagRule, Ruled } from '../../domain/flags/index.js'
 import {
   conditionDraftsOf,
   matchOf,
@@ -20,7 +20,7 @@ export interface RuleDraft {
   /** The conditions with which the editing began. */
   readonly unedited?: readonly ConditionDraft[]
   /** Set if the fields cannot show the rule. It is then kept as it was written. */
-  readonly kept?: Rule
+  readonly kept?: FlagRule
 }
 
 let drafts = 0

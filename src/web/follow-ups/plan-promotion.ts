@@ -7,22 +7,22 @@ import {
   planPromotion,
   readReadership,
   withPromotion,
-  type Candidate,
+  type PromotionCandidate,
   type ChangeRequest,
-  type LeftOut,
+  type LeftOutWrite,
   type WhyKept,
 } from '../../client/changes/index.js'
 import { nodeClient } from '../node-client.js'
 import { editAt } from '../values/edit-at.js'
-import type { Edit } from '../values/edits.js'
+import type { ValueEdit } from '../values/edits.js'
 
 export interface PromotionRow {
-  readonly candidate: Candidate
+  readonly candidate: PromotionCandidate
   /** Absent if it is copied unless the author says otherwise. */
   readonly why?: WhyKept
 }
 
-export interface Offer {
+export interface PromotionOffer {
   readonly rows: readonly PromotionRow[]
   /** The paths that no rule promotes. */
   readonly others: readonly Path[]
@@ -32,7 +32,7 @@ export interface Offer {
 }
 
 /** Returns what can be promoted from a change or a prefix. Those for the first set of readers are ticked, unless in doubt. */
-export async function readOffer(from: string, clusterId: string): Promise<Offer> {
+export async function readOffer(from: string, clusterId: string): Promise<PromotionOffer> {
   const choice = { promote: [from], leaveOut: [], own: new Set<Path>() }
   const { taken, kept, found } = await planPromotion(nodeClient, clusterId, choice)
   const readership = await readReadership(nodeClient)
@@ -49,14 +49,14 @@ export async function readOffer(from: string, clusterId: string): Promise<Offer>
 export interface Chosen {
   readonly request: ChangeRequest
   /** The secrets that the author enters for the target. */
-  readonly secrets: readonly Edit[]
-  readonly unconfirmed: readonly LeftOut[]
+  readonly secrets: readonly ValueEdit[]
+  readonly unconfirmed: readonly LeftOutWrite[]
 }
 
 export async function choose(
   from: string,
   clusterId: string,
-  { rows, hasSeveralReaders, ticked }: Offer,
+  { rows, hasSeveralReaders, ticked }: PromotionOffer,
 ): Promise<Chosen> {
   const pathsOf = (isWanted: (row: PromotionRow, isTicked: boolean) => boolean): readonly Path[] =>
     rows
@@ -86,7 +86,7 @@ export async function choose(
   }
 }
 
-const secretAt = async (path: Path): Promise<Edit> => ({
+const secretAt = async (path: Path): Promise<ValueEdit> => ({
   ...(await editAt(path, {})),
   form: 'secret',
 })

@@ -5,7 +5,7 @@ import {
   isTakenByName,
   keptTexts,
   leftOutTexts,
-  type Candidate,
+  type PromotionCandidate,
 } from '../../client/changes/index.js'
 import { folderOfLayout, isLayoutPath } from '../../core/approval/index.js'
 import { flagWordsOf } from '../../domain/flags/words/index.js'
@@ -24,7 +24,13 @@ import { useAttempt, useSettled } from '../settled.js'
 import { useLive } from '../store.js'
 import { ProposalForm } from '../values/proposal-form.js'
 import { prefixName } from './links.js'
-import { choose, readOffer, type Chosen, type Offer, type PromotionRow } from './plan-promotion.js'
+import {
+  choose,
+  readOffer,
+  type Chosen,
+  type PromotionOffer,
+  type PromotionRow,
+} from './plan-promotion.js'
 
 const namedMax = 10
 const sourcesAskedMax = 5
@@ -71,7 +77,7 @@ function WaitingPromotions({ changeId }: { readonly changeId: string }) {
   return <RelatedNotices of={waitingAs('promotion', useRelated({ changeId }))} />
 }
 
-function Steps({ from, clusterId, offer }: Source & { readonly offer: Offer }) {
+function Steps({ from, clusterId, offer }: Source & { readonly offer: PromotionOffer }) {
   const [ticked, setTicked] = useState(offer.ticked)
   const [chosen, setChosen] = useState<Chosen>()
   const [isConfirmed, setConfirmed] = useState(false)
@@ -175,7 +181,7 @@ function Row({
   )
 }
 
-function Edit({ of: { path, before, after } }: { readonly of: Candidate }) {
+function Edit({ of: { path, before, after } }: { readonly of: PromotionCandidate }) {
   const words = flagWordsOf({ path, before: valueIn(before), after: valueIn(after) })
   if (words !== undefined) return <>{capitalised(words.clauses.join('; '))}.</>
   return (

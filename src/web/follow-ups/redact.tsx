@@ -19,7 +19,7 @@ import { toHex } from '../../core/signing/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import { escapeLine, levelTooLow } from '../../domain/wording/index.js'
-import type { StatusView } from '../../server/api/status-port/index.js'
+import type { HttpStatusView } from '../../server/api/status-port/index.js'
 import {
   partsOfRedaction,
   placesToRewrite,
@@ -40,7 +40,7 @@ import { Notice, Panel } from '../parts/layout.js'
 import { capitalised } from '../parts/phrases.js'
 import { linkTo, type Query } from '../routes.js'
 import { useAttempt, useSettled } from '../settled.js'
-import { newEdit, type Edit } from '../values/edits.js'
+import { newEdit, type ValueEdit } from '../values/edits.js'
 import { ProposalForm } from '../values/proposal-form.js'
 import { AboutChange } from './about-change.js'
 
@@ -48,7 +48,7 @@ interface Planned {
   readonly plan: RewritePlan
   readonly parts: readonly RedactionPart[]
   /** The values that the first part replaces. */
-  readonly edits: readonly Edit[]
+  readonly edits: readonly ValueEdit[]
 }
 
 export function Redact({ query }: { readonly query: Query }) {
@@ -63,7 +63,7 @@ type Warnings = Awaited<ReturnType<typeof readWarnings>>
 
 async function readWarnings({ change, opened }: OpenedChange) {
   checkRedactable(change)
-  const { maintenance, cluster } = await readRoute<StatusView>('/status')
+  const { maintenance, cluster } = await readRoute<HttpStatusView>('/status')
   // A lower level would accept the document, and hide nothing.
   if (predates(cluster.featureLevel, 'redactions'))
     throw CountersignError.fromRefusal(levelTooLow(cluster.featureLevel))
@@ -276,7 +276,7 @@ function InUse({ paths, earlier: { change, opened }, redaction, onPlan }: InUseP
 }
 
 /** The field begins empty, so that no draft holds the value that is to be hidden. */
-function replacementOf({ path, content, modRevision }: EntryView): Edit {
+function replacementOf({ path, content, modRevision }: EntryView): ValueEdit {
   const known = { isNew: false, type: secretTypeOf(content), seenRevision: modRevision }
   return { ...newEdit(path), ...known, form: 'secret' }
 }

@@ -2,31 +2,31 @@ import { useMemo } from 'preact/hooks'
 import { readEvidence } from '../../domain/incidents/index.js'
 import type {
   IncidentAnswer,
-  IncidentSignals,
-  SignalAround,
+  IncidentMetrics,
+  MetricAround,
 } from '../../server/api/status-port/index.js'
 import { Empty } from '../parts/answered.js'
 import { Id } from '../parts/badge.js'
 import { Plot, type Plotted } from '../parts/plot.js'
-import { figure, summaryOf, type Series, type Mark } from '../parts/signal-series.js'
+import { figure, summaryOf, type PlottedSeries, type SeriesMark } from '../parts/signal-series.js'
 import { Time } from '../parts/time.js'
 import { TitleLink } from '../parts/user-text.js'
 
 interface Shown {
   readonly title: string
   readonly unit: string
-  readonly series: Series
+  readonly series: PlottedSeries
   readonly plotted: Plotted
-  /** The series of the units without the change, if the signal has units. */
-  readonly others: Series | null
+  /** The series of the replicas without the change, if the metric has replicas. */
+  readonly others: PlottedSeries | null
 }
 
-export function Signals({
+export function MetricPlots({
   incident,
   around,
 }: {
   readonly incident: IncidentAnswer
-  readonly around: IncidentSignals
+  readonly around: IncidentMetrics
 }) {
   const marks = marksOf(incident, around)
   const shown = useMemo(() => plotsOf(incident, around, marks), [incident, around])
@@ -57,7 +57,7 @@ export function Signals({
 }
 
 /** The numbers of the marks refer to the list below the plots. */
-function marksOf(incident: IncidentAnswer, { wentLive }: IncidentSignals): readonly Mark[] {
+function marksOf(incident: IncidentAnswer, { wentLive }: IncidentMetrics): readonly SeriesMark[] {
   const { endedAt, state } = incident
   const live = wentLive.map(({ changeId, at }, i) => {
     return { at, text: String(i + 1), isMain: changeId === incident.changeId }
@@ -68,17 +68,17 @@ function marksOf(incident: IncidentAnswer, { wentLive }: IncidentSignals): reado
 
 function plotsOf(
   incident: IncidentAnswer,
-  around: IncidentSignals,
-  marks: readonly Mark[],
+  around: IncidentMetrics,
+  marks: readonly SeriesMark[],
 ): readonly Shown[] {
   const { signals } = around
   const { from, to } = frameOf(incident, around)
-  const measured = signals.flatMap((signal) =>
-    signal.sources.flatMap((source) => {
+  const measured = signals.flatMap((metric) =>
+    metric.sources.flatMap((source) => {
       const { id, units, ...series } = source
-      const frame = { intervalMs: signal.intervalMs, from, to, marks }
-      const title = signal.sources.length > 1 ? `${signal.name}, ${id}` : signal.name
-      const { unit } = signal
+      const frame = { intervalMs: metric.intervalMs, from, to, marks }
+      const title = metric.sources.length > 1 ? `${metric.name}, ${id}` : metric.name
+      const { unit } = metric
       const whole = { ...frame, lines: [{ ...series, name: title, isMain: true }] }
       const one = { title, unit, series, plotted: whole, others: null }
       if (units === null) return series.times.length === 0 ? [] : [one]
@@ -103,7 +103,7 @@ function plotsOf(
 const shortestMs = 60_000
 
 /** Scales the time range to the length of the incident, so that a short one stays visible. */
-function frameOf({ activatedAt, endedAt }: IncidentAnswer, { from, to }: IncidentSignals) {
+function frameOf({ activatedAt, endedAt }: IncidentAnswer, { from, to }: IncidentMetrics) {
   if (endedAt === undefined) return { from, to }
   const around = Math.max(shortestMs, endedAt - activatedAt)
   return { from: Math.max(from, activatedAt - around), to: Math.min(to, endedAt + 2 * around) }
@@ -112,8 +112,8 @@ function frameOf({ activatedAt, endedAt }: IncidentAnswer, { from, to }: Inciden
 /** Plots the evidence that detectors signed, about a minute each. Unlike a node's samples, it never expires. */
 function signedPlots(
   { detections }: IncidentAnswer,
-  { signals }: IncidentSignals,
-  marks: readonly Mark[],
+  { signals }: IncidentMetrics,
+  marks: readonly SeriesMark[],
 ): readonly Shown[] {
   return detections.flatMap(({ evidence, trigger, node }) => {
     const { unit, sources } = readEvidence(evidence ?? undefined)
@@ -132,8 +132,8 @@ function signedPlots(
   })
 }
 
-const intervalOf = (signals: readonly SignalAround[], name: string): number | undefined =>
-  signals.find((signal) => signal.name === name)?.intervalMs
+const intervalOf = (metrics: readonly MetricAround[], name: string): number | undefined =>
+  metrics.find((metric) => metric.name === name)?.intervalMs
 
 function SeriesSummary({ shown, since }: { readonly shown: Shown; readonly since: number }) {
   const { before, farthest, last } = summaryOf(shown.series, since)

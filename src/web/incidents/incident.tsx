@@ -1,4 +1,4 @@
-import { unitReportsTrigger } from '../../core/approval/index.js'
+import { replicaReportsTrigger } from '../../core/approval/index.js'
 import {
   endedByText,
   isCleanRollback,
@@ -11,7 +11,7 @@ import { readEvidence, rollbackHarmText } from '../../domain/incidents/index.js'
 import type {
   ChangesView,
   IncidentAnswer,
-  IncidentSignals,
+  IncidentMetrics,
 } from '../../server/api/status-port/index.js'
 import { describeTimeline, type IncidentSummary } from '../../domain/queries/index.js'
 import { useAnswer } from '../http.js'
@@ -20,12 +20,12 @@ import { Badge, Id, type Tone } from '../parts/badge.js'
 import { PageHeader, Panel } from '../parts/layout.js'
 import { Facts, Table } from '../parts/table.js'
 import { duration, Time, useBeat } from '../parts/time.js'
-import { Stragglers, Units } from '../parts/units.js'
+import { Stragglers, Replicas } from '../parts/units.js'
 import { UserText } from '../parts/user-text.js'
 import { Related } from '../related/related.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
-import { Signals } from './incident-signals.js'
+import { MetricPlots } from './incident-signals.js'
 
 const trail = <a href={linkTo(['incidents'])}>Incidents</a>
 
@@ -83,8 +83,8 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
   const began = firstBadAt ?? detectedAt
   const isRecent = endedAt === undefined || Date.now() - endedAt < shownAfterMs
   const beat = useBeat(isRecent ? everyMs : null)
-  const around = useAnswer<IncidentSignals>(`/incidents/${changeId}/signals`, beat)
-  const hasSignals = around.kind === 'ready' && around.value.signals.length > 0
+  const around = useAnswer<IncidentMetrics>(`/incidents/${changeId}/signals`, beat)
+  const hasMetrics = around.kind === 'ready' && around.value.signals.length > 0
   const failed =
     incident.detections
       .map(({ evidence }) => readEvidence(evidence ?? undefined).stragglers)
@@ -118,7 +118,7 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
         <Obstacle incident={incident} />
         {harm !== undefined && <p class="failure">Note that {harm}.</p>}
         <Figures incident={incident} began={began} />
-        <Units changeId={changeId} />
+        <Replicas changeId={changeId} />
         <div class="incident-columns">
           <Panel title="What happened">
             <Timeline incident={incident} began={began} />
@@ -129,10 +129,10 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
               <Stragglers label="Replicas that failed" of={failed} />
             </Panel>
           )}
-          {(incident.trigger !== unitReportsTrigger || hasSignals) && (
+          {(incident.trigger !== replicaReportsTrigger || hasMetrics) && (
             <Panel title="Metrics measured by this node">
               <Answered answer={around}>
-                {(found) => <Signals incident={incident} around={found} />}
+                {(found) => <MetricPlots incident={incident} around={found} />}
               </Answered>
             </Panel>
           )}
@@ -145,7 +145,7 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
   )
 }
 
-/** Signals are refreshed for this long after the incident has ended. */
+/** Metrics are refreshed for this long after the incident has ended. */
 const shownAfterMs = 300_000
 const everyMs = 5000
 

@@ -41,7 +41,7 @@ const columns: readonly Column<IncidentSummary>[] = [
   },
 ]
 
-/** Only clusters whose units report get these columns. */
+/** Only clusters whose replicas report get these columns. */
 const recovery: readonly Column<IncidentSummary>[] = [
   {
     title: 'Time to recover',

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks'
 import type { HandedIn } from '../../client/api/invitations/index.js'
 import { fetchJson, type Answer, type Failure } from '../http.js'
 import { keyRequestOf } from '../keys/key-request.js'
-import type { Signer } from '../keys/signer.js'
+import type { PageSigner } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Notice } from '../parts/layout.js'
 import { useSettled } from '../settled.js'
@@ -12,7 +12,7 @@ import { useSettled } from '../settled.js'
 const repeatAfterMs = 5000
 
 interface HandInProps {
-  readonly signer: Signer
+  readonly signer: PageSigner
   /** Adds the invitation or the login to the key's own request. */
   readonly requestOf: (key: object) => object
   readonly rivalText: string
@@ -65,7 +65,7 @@ export function HandIn({ signer, requestOf, rivalText, actions }: HandInProps) {
 }
 
 /** A key request holds no secret. It is kept so that a passkey needs no touch when the link is opened again. */
-async function keptRequestOf(signer: Signer): Promise<object> {
+async function keptRequestOf(signer: PageSigner): Promise<object> {
   const item = 'countersign key request'
   const kept = JSON.parse(localStorage.getItem(item) ?? '{}') as {
     readonly request?: { readonly keyId: string; readonly person: string }

@@ -14,7 +14,7 @@ import { Answered } from '../parts/answered.js'
 import { Notice, PageHeader } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
 import { Age, useNow } from '../parts/time.js'
-import { useLive, type StatusView } from '../store.js'
+import { useLive, type HttpStatusView } from '../store.js'
 import { useSettled, valueIn } from '../settled.js'
 import { HandIn } from './hand-in.js'
 import { NewKey } from './new-key.js'
@@ -30,7 +30,7 @@ export function Join({ token }: { readonly token: string }) {
   )
 }
 
-function Checked({ token, status }: { readonly token: string; readonly status: StatusView }) {
+function Checked({ token, status }: { readonly token: string; readonly status: HttpStatusView }) {
   const checked = useSettled(async () => {
     const invitation = decodeInvitation(token)
     if (invitation.kind !== 'member' || !isForHuman(invitation.terms)) return null
@@ -76,7 +76,7 @@ function Invited({
   status,
 }: {
   readonly invitation: MemberInvitation
-  readonly status: StatusView
+  readonly status: HttpStatusView
 }) {
   const { terms } = invitation
   const signer = useSigner()

@@ -1,27 +1,27 @@
 /** The first step of joining: a passkey where one can work, otherwise a key that stays in this browser. */
 import { CountersignError } from '../../base/errors.js'
-import type { Terms } from '../../client/api/invitations/index.js'
+import type { InvitationTerms } from '../../client/api/invitations/index.js'
 import { makeKey } from '../keys/key-files.js'
 import { passkeyObstacle } from '../keys/passkey-form.js'
 import { otherOrigins, scopeOf } from '../keys/passkey-origins.js'
 import { createPasskey, decoded } from '../keys/passkey.js'
-import { keepSigner, takeSigner, type Signer } from '../keys/signer.js'
+import { keepSigner, takeSigner, type PageSigner } from '../keys/signer.js'
 import { pageOf } from '../nodes/other-pages.js'
 import { Notice, Panel } from '../parts/layout.js'
-import type { StatusView } from '../store.js'
+import type { HttpStatusView } from '../store.js'
 import { useAttempt } from '../settled.js'
 
 interface NewKeyProps {
-  readonly terms: Pick<Terms, 'id' | 'clusterId'>
-  readonly status: StatusView
+  readonly terms: Pick<InvitationTerms, 'id' | 'clusterId'>
+  readonly status: HttpStatusView
   /** Runs once the key is stored, and before the page uses it. */
-  readonly onKept?: (signer: Signer) => Promise<void>
+  readonly onKept?: (signer: PageSigner) => Promise<void>
 }
 
 export function NewKey({ terms, status, onKept }: NewKeyProps) {
   const { attempt, isBusy, failure } = useAttempt()
   const holder = { person: terms.id, clusterId: terms.clusterId }
-  const withPasskey = async (): Promise<Signer> => {
+  const withPasskey = async (): Promise<PageSigner> => {
     const here = new URL(location.href)
     const pages = status.peers.flatMap((peer) => pageOf(peer, here) ?? [])
     const scope = scopeOf(here, otherOrigins(here, pages))
@@ -30,14 +30,14 @@ export function NewKey({ terms, status, onKept }: NewKeyProps) {
     const passkey = await createPasskey({ person: terms.id, clusterName, ...scope.value })
     return { ...holder, keyId: decoded(passkey).keyId, passkey }
   }
-  const withBrowserKey = async (): Promise<Signer> => {
+  const withBrowserKey = async (): Promise<PageSigner> => {
     const key = await makeKey(null).catch(() => {
       const message = 'This browser cannot create an Ed25519 key. Update it, or use another.'
       throw new CountersignError('KEY_USE', message)
     })
     return { ...holder, ...key, isMadeHere: true }
   }
-  const create = (make: () => Promise<Signer>) => (): void => {
+  const create = (make: () => Promise<PageSigner>) => (): void => {
     attempt(async () => {
       const signer = await make()
       await keepSigner(signer)

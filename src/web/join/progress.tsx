@@ -5,14 +5,14 @@ import { shortCode } from '../../core/signing/index.js'
 import { Acknowledge } from '../keys/acknowledge.js'
 import { useKeyObstacle } from '../keys/can-sign.js'
 import { useKeyStatus } from '../keys/key-status.js'
-import type { Signer } from '../keys/signer.js'
+import type { PageSigner } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Notice, Panel } from '../parts/layout.js'
 import { Upcoming } from '../parts/time.js'
 import { linkTo } from '../routes.js'
 
 interface ProgressProps {
-  readonly signer: Signer
+  readonly signer: PageSigner
   /** What to do with the fingerprint. */
   readonly advice: string
   /** Hands the request in, while no open change has it. */

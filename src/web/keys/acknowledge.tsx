@@ -6,10 +6,10 @@ import { FailureNote } from '../parts/answered.js'
 import { Notice } from '../parts/layout.js'
 import { useLive } from '../store.js'
 import { refreshKeyStatus } from './key-status.js'
-import { send, type Signer } from './signer.js'
+import { send, type PageSigner } from './signer.js'
 
 interface AcknowledgeProps {
-  readonly signer: Signer
+  readonly signer: PageSigner
   readonly isDue: boolean
   /** Acknowledges without a click. The button remains for a second try. */
   readonly isAutomatic?: boolean

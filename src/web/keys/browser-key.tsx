@@ -18,9 +18,9 @@ import { useKeyObstacle } from './can-sign.js'
 import { keyRequestOf } from './key-request.js'
 import { isShutOut, useKeyStatus } from './key-status.js'
 import { unlockReading } from './read-token.js'
-import { forgetSigner, keepSigner, takeSigner, type Signer } from './signer.js'
+import { forgetSigner, keepSigner, takeSigner, type PageSigner } from './signer.js'
 
-export function BrowserKey({ signer }: { readonly signer: Signer }) {
+export function BrowserKey({ signer }: { readonly signer: PageSigner }) {
   const status = useKeyStatus()
   const obstacle = useKeyObstacle()
   const known = status.kind === 'registered' ? status : undefined
@@ -118,7 +118,7 @@ function KeyState({ of: key }: { readonly of: KeyStanding | undefined }) {
 }
 
 /** A button that signs a read token, since a passkey cannot sign without the user's touch. */
-function UnlockReading({ signer }: { readonly signer: Signer }) {
+function UnlockReading({ signer }: { readonly signer: PageSigner }) {
   const [untilMs, setUntil] = useState<number | null>(null)
   const { attempt, failure } = useAttempt()
   return (
@@ -148,7 +148,7 @@ function UnlockReading({ signer }: { readonly signer: Signer }) {
   )
 }
 
-function Register({ signer }: { readonly signer: Signer }) {
+function Register({ signer }: { readonly signer: PageSigner }) {
   const { person } = signer
   const { email, person: member } = useLogin()
   const file = `${person}.key-request.json`
@@ -189,7 +189,7 @@ function Register({ signer }: { readonly signer: Signer }) {
 }
 
 /** Needs no passphrase, because the file was encrypted when the key was created. */
-function Export({ signer: { sealedFile = '', ...without } }: { readonly signer: Signer }) {
+function Export({ signer: { sealedFile = '', ...without } }: { readonly signer: PageSigner }) {
   const { attempt, failure } = useAttempt()
   const drop = async (): Promise<void> => {
     if (!confirm(dropQuestion)) return

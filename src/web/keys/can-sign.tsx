@@ -9,20 +9,20 @@ import { useKeyStatus } from './key-status.js'
 import {
   actObstacle,
   keyObstacle,
-  type Act,
-  type Obstacle,
+  type SigningAct,
+  type SigningObstacle,
   type SignedChange,
 } from './obstacles.js'
 import { useSigner } from './signer.js'
 
 /** A second signature could repeat the first. */
-const unanswered: Obstacle = {
+const unanswered: SigningObstacle = {
   kind: 'cluster',
   text: 'You can sign again once this page has found out whether your last signature counts.',
 }
 
 /** Returns a function that tells why an act cannot be signed now. It returns null if the act can be signed. */
-export function useObstacles(): (act: Act, change?: SignedChange) => Obstacle | null {
+export function useObstacles(): (act: SigningAct, change?: SignedChange) => SigningObstacle | null {
   const outage = useLive(outageText)
   const status = useKeyStatus()
   const ofKey = useKeyObstacle()
@@ -35,7 +35,7 @@ export function useObstacles(): (act: Act, change?: SignedChange) => Obstacle | 
 }
 
 /** Returns why the open key can sign nothing, whatever the state of the nodes. */
-export function useKeyObstacle(): Obstacle | null {
+export function useKeyObstacle(): SigningObstacle | null {
   const signer = useSigner()
   const status = useKeyStatus()
   const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id)
@@ -48,7 +48,7 @@ export function useKeyObstacle(): Obstacle | null {
 }
 
 /** Reports whether a signature is on its way, and its answer is lost or late. */
-export const isStuckBy = (obstacle: Obstacle | null, isSending: boolean): boolean =>
+export const isStuckBy = (obstacle: SigningObstacle | null, isSending: boolean): boolean =>
   isSending && obstacle?.kind === 'cluster'
 
 /** Stands in for the answer while `isStuckBy` holds. */
@@ -66,7 +66,7 @@ export function CannotSign({
   obstacle,
   to = 'sign here',
 }: {
-  readonly obstacle: Obstacle | null
+  readonly obstacle: SigningObstacle | null
   readonly to?: string
 }) {
   if (obstacle === null || obstacle.kind === 'checking') return null

@@ -15,7 +15,7 @@ import {
   type SealedKey,
 } from '../../core/signing/index.js'
 
-export interface OwnKey {
+export interface OwnKeyFile {
   readonly keyId: string
   readonly publicKeySpki: Uint8Array
   readonly privateKey: CryptoKey
@@ -24,7 +24,7 @@ export interface OwnKey {
 }
 
 type ReadKey =
-  | { readonly kind: 'key'; readonly key: OwnKey }
+  | { readonly kind: 'key'; readonly key: OwnKeyFile }
   | { readonly kind: 'locked' }
   | { readonly kind: 'refused'; readonly why: string }
 
@@ -50,7 +50,7 @@ export async function readKeyFile(pem: string, passphrase: string): Promise<Read
  * from that ciphertext as non-extractable. The browser does both, so no script ever holds the plain key, and nothing
  * that could reveal it is kept.
  */
-export async function makeKey(passphrase: string | null): Promise<OwnKey> {
+export async function makeKey(passphrase: string | null): Promise<OwnKeyFile> {
   const salt = crypto.getRandomValues(new Uint8Array(saltBytes))
   // Run the slow key derivation first, so that the extractable key exists as briefly as possible.
   const lock =
@@ -114,7 +114,7 @@ async function keyIn(der: BufferSource): Promise<ReadKey> {
   }
 }
 
-function publicHalf(raw: Uint8Array): Pick<OwnKey, 'keyId' | 'publicKeySpki'> {
+function publicHalf(raw: Uint8Array): Pick<OwnKeyFile, 'keyId' | 'publicKeySpki'> {
   const publicKeySpki = encodeSpki(raw)
   return { publicKeySpki, keyId: computeKeyId(publicKeySpki) }
 }

@@ -1,12 +1,12 @@
 /** What the cluster knows about the open key. It is fetched once for the whole page, and follows the log. */
 import { useEffect } from 'preact/hooks'
 import type { Person, PersonKey } from '../../core/approval/index.js'
-import type { ChangeRow, CurrentAnswer } from '../../server/api/status-port/index.js'
+import type { ListedChangeRow, CurrentAnswer } from '../../server/api/status-port/index.js'
 import type { KeyStanding } from '../../domain/queries/index.js'
 import { fetchJson, type Failure } from '../http.js'
 import { createState } from '../state.js'
 import { useLive } from '../store.js'
-import { useSigner, type Signer } from './signer.js'
+import { useSigner, type PageSigner } from './signer.js'
 
 export type KeyStatus =
   | { readonly kind: 'checking' }
@@ -54,11 +54,11 @@ export function FollowKey(): null {
   return null
 }
 
-let next: Signer | null = null
+let next: PageSigner | null = null
 let isFetching = false
 
 /** Runs one fetch at a time, so that a busy cluster neither floods the node nor lets an old answer win. */
-export async function refreshKeyStatus(signer: Signer): Promise<void> {
+export async function refreshKeyStatus(signer: PageSigner): Promise<void> {
   next = signer
   if (isFetching) return
   isFetching = true
@@ -104,7 +104,7 @@ function isExpected({ details }: Failure, { state }: KeyStanding): boolean {
 
 /** Returns the id of an open change that writes the key's document. */
 export async function registrationOf(keyId: string): Promise<string | undefined> {
-  const open = await fetchJson<{ readonly changes: readonly ChangeRow[] }>(
+  const open = await fetchJson<{ readonly changes: readonly ListedChangeRow[] }>(
     `/changes?prefix=/sys/keys/${keyId}&state=open,approved&limit=1`,
   )
   return open.kind === 'ready' ? open.value.changes[0]?.changeId : undefined

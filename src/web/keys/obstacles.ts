@@ -9,11 +9,11 @@ import { momentText } from '../parts/moments.js'
 import type { KeyStatus, RegisteredKey } from './key-status.js'
 
 /** What a person signs. */
-export type Act = ChangeAction | 'propose' | 'comment'
+export type SigningAct = ChangeAction | 'propose' | 'comment'
 
 export type SignedChange = Pick<ChangeView, 'openedAt' | 'rules'>
 
-export interface Obstacle {
+export interface SigningObstacle {
   /** `checking` has no text: it lasts until the node has answered about the key. `too new` is nothing to mend. */
   readonly kind: 'no key' | 'checking' | 'key' | 'too new' | 'cluster'
   /** What is wrong, and the next step. */
@@ -23,7 +23,7 @@ export interface Obstacle {
 }
 
 const either: readonly KeyUse[] = ['propose', 'approve']
-const usesOf: Partial<Record<Act, readonly KeyUse[]>> = {
+const usesOf: Partial<Record<SigningAct, readonly KeyUse[]>> = {
   propose: ['propose'],
   withdraw: either,
   activate: either,
@@ -32,14 +32,14 @@ const usesOf: Partial<Record<Act, readonly KeyUse[]>> = {
 
 const anotherKey = { label: 'Use another key' }
 
-const ofKey = (text: string, link?: Obstacle['link']): Obstacle => ({
+const ofKey = (text: string, link?: SigningObstacle['link']): SigningObstacle => ({
   kind: 'key',
   text,
   ...(link && { link }),
 })
 
 /** Returns what keeps this key from signing anything but its acknowledgement. */
-export function keyObstacle(status: KeyStatus, signsAs: string): Obstacle | null {
+export function keyObstacle(status: KeyStatus, signsAs: string): SigningObstacle | null {
   if (status.kind === 'checking') return { kind: 'checking', text: '' }
   // A failed lookup must not lock out a key that works.
   if (status.kind === 'unreadable') return null
@@ -78,9 +78,9 @@ export function keyObstacle(status: KeyStatus, signsAs: string): Obstacle | null
 /** Returns what keeps a working key from this act. An approval or a ratification needs its `change`. */
 export function actObstacle(
   { key, standing, person }: RegisteredKey,
-  act: Act,
+  act: SigningAct,
   change?: SignedChange,
-): Obstacle | null {
+): SigningObstacle | null {
   const uses = usesOf[act]
   if (uses === undefined && person !== undefined && person.kind !== 'human') {
     return ofKey(`Only a human can decide, and ${key.person} is not one.`, anotherKey)

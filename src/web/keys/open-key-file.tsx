@@ -3,7 +3,7 @@ import { messageOf } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { fetchJson } from '../http.js'
 import { Field, Notice, Panel, submitTo } from '../parts/layout.js'
-import { readKeyFile, type OwnKey } from './key-files.js'
+import { readKeyFile, type OwnKeyFile } from './key-files.js'
 import { registrationOf } from './key-status.js'
 import { keepSigner, takeSigner } from './signer.js'
 
@@ -72,7 +72,7 @@ export function OpenKeyFile({ clusterId }: { readonly clusterId: string }) {
 
 /** Looks up the owner of a key. Nodes refuse messages that it signs in another person's name. */
 async function ownerOf(
-  key: OwnKey,
+  key: OwnKeyFile,
 ): Promise<{ readonly person: string } | { readonly why: string }> {
   const answer = await fetchJson<{ readonly person: string }>(`/config/sys/keys/${key.keyId}`)
   if (answer.kind === 'ready') return { person: answer.value.person }

@@ -3,7 +3,7 @@ import { CountersignError } from '../../base/errors.js'
 import { fetchJson } from '../http.js'
 import { pageOf } from '../nodes/other-pages.js'
 import { Field, Notice, Panel, submitTo } from '../parts/layout.js'
-import { useLive, type StatusView } from '../store.js'
+import { useLive, type HttpStatusView } from '../store.js'
 import { useAttempt } from '../settled.js'
 import { byName, otherOrigins, scopeOf, takesPasskeys } from './passkey-origins.js'
 import { createPasskey, decoded, pickPasskey, type Passkey } from './passkey.js'
@@ -33,7 +33,7 @@ export function passkeyObstacle() {
   )
 }
 
-function PasskeyForm({ status: { cluster, peers } }: { readonly status: StatusView }) {
+function PasskeyForm({ status: { cluster, peers } }: { readonly status: HttpStatusView }) {
   const here = new URL(location.href)
   const [others, setOthers] = useState<string | null>(null)
   const { attempt, isBusy, failure } = useAttempt()

@@ -4,16 +4,16 @@ import { encodeCanonical, payloadType, toBase64 } from '../../core/signing/index
 import type { Settled } from '../http.js'
 import { createState } from '../state.js'
 import { currentAudience } from '../store.js'
-import { currentSigner, signed, useSigner, type Signer } from './signer.js'
+import { currentSigner, signed, useSigner, type PageSigner } from './signer.js'
 
-let made: { signer: Signer; audience: string; atMs: number; token: Promise<string> } | undefined
-const touched = createState<{ signer: Signer; untilMs: number; token: string } | null>(null)
+let made: { signer: PageSigner; audience: string; atMs: number; token: Promise<string> } | undefined
+const touched = createState<{ signer: PageSigner; untilMs: number; token: string } | null>(null)
 
 /** A token is dropped this long before it expires, so that no request arrives with an expired one. */
 const marginMs = 15_000
 
 /** Signs a token with a passkey and returns the time until which it is used. Rejects if the passkey is not touched. */
-export async function unlockReading(signer: Signer): Promise<number> {
+export async function unlockReading(signer: PageSigner): Promise<number> {
   const nowMs = Date.now()
   const token = await tokenOf(signer, currentAudience(), nowMs)
   const untilMs = nowMs + readTokenLifeMs - marginMs
@@ -21,7 +21,7 @@ export async function unlockReading(signer: Signer): Promise<number> {
   return untilMs
 }
 
-function touchedToken(signer: Signer | null): string | null {
+function touchedToken(signer: PageSigner | null): string | null {
   const last = touched.get()
   return last?.signer === signer && Date.now() < last.untilMs ? last.token : null
 }
@@ -34,7 +34,7 @@ export function useHasToken(): boolean {
 
 /** Repeats a request that needs a token after a touch of the passkey. A login is not enough for a preview. */
 export async function unlocking<T>(
-  signer: Signer,
+  signer: PageSigner,
   ask: () => Promise<Settled<T>>,
 ): Promise<Settled<T>> {
   const answer = await ask()
@@ -58,7 +58,7 @@ export async function readToken(): Promise<string | null> {
   return made.token
 }
 
-async function tokenOf(signer: Signer, audience: string, nowMs: number): Promise<string> {
+async function tokenOf(signer: PageSigner, audience: string, nowMs: number): Promise<string> {
   const bytes = encodeCanonical(composeReadClaim({ ...signer, audience }, nowMs))
   const envelope = await signed({ type: payloadType('read'), bytes }, signer)
   const base64 = toBase64(new TextEncoder().encode(JSON.stringify(envelope)))

@@ -8,7 +8,7 @@ import { forgetDrafts } from '../values/kept-drafts.js'
 import { deliver, type Submitted } from './deliver.js'
 import { signWithPasskey, type Passkey } from './passkey.js'
 
-export type Signer = Holder & (BrowserKey | AuthenticatorKey)
+export type PageSigner = Holder & (BrowserKey | AuthenticatorKey)
 
 interface BrowserKey {
   readonly publicKeySpki: Uint8Array
@@ -35,19 +35,19 @@ interface Holder {
   readonly sealedFile?: string
 }
 
-const state = createState<Signer | null>(null)
+const state = createState<PageSigner | null>(null)
 
-export const useSigner = (): Signer | null => state.use((signer) => signer)
+export const useSigner = (): PageSigner | null => state.use((signer) => signer)
 
 export const currentSigner = state.get
 
 /** Uses a signer until the page is closed. `keepSigner` stores it for later visits. */
-export function takeSigner(signer: Signer): void {
+export function takeSigner(signer: PageSigner): void {
   state.set(signer)
 }
 
 /** Stores the signer in IndexedDB. The key is stored as an object and never becomes text. */
-export async function keepSigner(signer: Signer): Promise<void> {
+export async function keepSigner(signer: PageSigner): Promise<void> {
   await write('store', (store) => store.put(signer, 'signer'))
 }
 
@@ -68,7 +68,7 @@ export async function forgetSigner(): Promise<void> {
   state.set(isStored ? null : (stored ?? null))
 }
 
-function storedSigner(): Promise<Signer | undefined> {
+function storedSigner(): Promise<PageSigner | undefined> {
   return inStore('readonly', (store) => store.get('signer'))
 }
 
@@ -131,7 +131,7 @@ export type { Submitted }
 /** Signs a message. `coveredBy` transforms the bytes before signing. Rejects if a passkey is not touched. */
 export async function signed(
   { type, bytes }: Pick<Composed<object>, 'type' | 'bytes'>,
-  signer: Signer,
+  signer: PageSigner,
   coveredBy = (message: Uint8Array): Uint8Array => message,
 ): Promise<Json> {
   const signature = await signatureOf(coveredBy(pae(type, bytes)), signer)
@@ -140,7 +140,7 @@ export async function signed(
 
 export async function signatureOf(
   bytes: Uint8Array,
-  { privateKey, passkey }: Signer,
+  { privateKey, passkey }: PageSigner,
 ): Promise<Uint8Array> {
   return passkey === undefined
     ? new Uint8Array(await crypto.subtle.sign('Ed25519', privateKey, bytes as BufferSource))
@@ -148,7 +148,7 @@ export async function signatureOf(
 }
 
 /** Every message that the page signs for the log goes through here. */
-export function send(message: Composed<object>, signer: Signer): Promise<Settled<Submitted>> {
+export function send(message: Composed<object>, signer: PageSigner): Promise<Settled<Submitted>> {
   return withSigned(signed(message, signer), message, (body) => deliver(message, body))
 }
 

@@ -9,11 +9,11 @@ import { HandIn } from '../join/hand-in.js'
 import { NewKey } from '../join/new-key.js'
 import { Progress } from '../join/progress.js'
 import { useKeyStatus } from '../keys/key-status.js'
-import { forgetSigner, keepSigner, useSigner, type Signer } from '../keys/signer.js'
+import { forgetSigner, keepSigner, useSigner, type PageSigner } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Field, Notice, PageHeader } from '../parts/layout.js'
 import { useAttempt } from '../settled.js'
-import { useLive, type StatusView } from '../store.js'
+import { useLive, type HttpStatusView } from '../store.js'
 import { LoginButton } from './login-button.js'
 import { keptIdToken, logIn, useLogin } from './login.js'
 
@@ -43,7 +43,7 @@ export function JoinByLogin() {
   )
 }
 
-function Start({ status }: { readonly status: StatusView }) {
+function Start({ status }: { readonly status: HttpStatusView }) {
   const { issuer, email, person } = useLogin()
   if (issuer === undefined)
     return <Notice>Ask a member for an invitation, and open its link.</Notice>
@@ -108,7 +108,7 @@ function ChooseId({ email, first, children }: ChooseIdProps) {
   )
 }
 
-function Request({ signer }: { readonly signer: Signer }) {
+function Request({ signer }: { readonly signer: PageSigner }) {
   const { email = '', failure: ofLogin } = useLogin()
   const { attempt, failure: ofKey } = useAttempt()
   const [isChoosing, setChoosing] = useState(false)

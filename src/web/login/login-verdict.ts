@@ -4,7 +4,7 @@ import {
   confirmedVerdict,
   loginKeyIn,
   unconfirmedVerdict,
-  type Confirmed,
+  type ConfirmedLogin,
   type LoginVerdict,
 } from '../../domain/logins/index.js'
 import { postJson } from '../http.js'
@@ -31,7 +31,7 @@ async function checkLogin(body: ProposeBody, idToken: string): Promise<LoginVerd
   const key = loginKeyIn(body)
   if (key === undefined) return unconfirmedVerdict()
   const { person, keyId } = key
-  const answer = await postJson<Confirmed>('/login/verify', { idToken, person, keyId })
+  const answer = await postJson<ConfirmedLogin>('/login/verify', { idToken, person, keyId })
   return answer.kind === 'ready'
     ? confirmedVerdict(body, key, answer.value)
     : unconfirmedVerdict(answer.failure.message)

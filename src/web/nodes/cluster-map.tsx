@@ -7,9 +7,9 @@ import { Badge } from '../parts/badge.js'
 import { Table } from '../parts/table.js'
 import { duration } from '../parts/time.js'
 import { linkTo } from '../routes.js'
-import type { StatusView } from '../store.js'
+import type { HttpStatusView } from '../store.js'
 import { silentAfterMs } from '../../domain/cluster-health/index.js'
-import { linksOf, type Member, type NodeLink } from './members.js'
+import { linksOf, type ShownMember, type NodeLink } from './members.js'
 
 const width = 360
 /** Space under the lowest node, for its name. */
@@ -24,8 +24,8 @@ interface Point {
 }
 
 interface MapProps {
-  readonly status: StatusView
-  readonly members: readonly Member[]
+  readonly status: HttpStatusView
+  readonly members: readonly ShownMember[]
 }
 
 export function ClusterMap({ status, members }: MapProps) {
@@ -56,7 +56,7 @@ export function ClusterMap({ status, members }: MapProps) {
 
 /** Places the nodes on a ring, with the leader at the top. */
 function pointsOf(
-  members: readonly Member[],
+  members: readonly ShownMember[],
   leader: string | undefined,
 ): ReadonlyMap<string, Point> {
   const first = Math.max(
@@ -101,7 +101,11 @@ function Link({
 
 const roundTripText = (ms: number): string => (ms < 1 ? '< 1 ms' : duration(ms))
 
-function Node({ at, leads, ...member }: Member & { readonly at: Point; readonly leads: boolean }) {
+function Node({
+  at,
+  leads,
+  ...member
+}: ShownMember & { readonly at: Point; readonly leads: boolean }) {
   const { id, isConnected, trouble } = member
   const tone = !isConnected ? 'bad' : trouble === null ? 'good' : 'warn'
   const name = id.length > nameMax ? `${id.slice(0, nameMax - 1)}…` : id
@@ -126,7 +130,7 @@ function Node({ at, leads, ...member }: Member & { readonly at: Point; readonly 
   )
 }
 
-function progressOf({ isConnected, lag, catchesUp }: Member): string {
+function progressOf({ isConnected, lag, catchesUp }: ShownMember): string {
   if (!isConnected) return 'no connection'
   if (catchesUp !== null) return catchesUp
   if (lag === null) return ''
@@ -143,7 +147,7 @@ function mapText(leader: string | undefined, links: readonly NodeLink[]): string
 const trackMin = 50
 
 /** A table of the nodes with a progress bar each. A full bar means that the node has the leader's whole log. */
-export function NodeTable({ members }: { readonly members: readonly Member[] }) {
+export function NodeTable({ members }: { readonly members: readonly ShownMember[] }) {
   const lags = members.map(({ lag }) => lag ?? 0)
   const span = maxOf([trackMin, ...lags]) * 1.25
   return (
@@ -174,7 +178,7 @@ export function NodeTable({ members }: { readonly members: readonly Member[] }) 
   )
 }
 
-function Health({ isConnected, trouble, silentMs }: Member) {
+function Health({ isConnected, trouble, silentMs }: ShownMember) {
   if (!isConnected)
     return (
       <Badge tone="bad" hint={trouble ?? undefined}>
@@ -194,7 +198,13 @@ function Health({ isConnected, trouble, silentMs }: Member) {
   return <Badge tone="good">healthy</Badge>
 }
 
-function Track({ lag, holds, span, catchesUp, isConnected }: Member & { readonly span: number }) {
+function Track({
+  lag,
+  holds,
+  span,
+  catchesUp,
+  isConnected,
+}: ShownMember & { readonly span: number }) {
   if (holds === null) return <span class="quiet">unknown</span>
   if (lag === null) return <span class="quiet">at index {holds}</span>
   if (!isConnected) return <span class="quiet">last at index {holds}</span>

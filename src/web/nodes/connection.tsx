@@ -2,8 +2,8 @@ import { isFullyHealthy } from '../../domain/cluster-health/index.js'
 import { Badge } from '../parts/badge.js'
 import { Time } from '../parts/time.js'
 import { linkTo } from '../routes.js'
-import { isAboutUnits } from '../services/links.js'
-import { useLive, type StatusView } from '../store.js'
+import { isAboutReplicas } from '../services/links.js'
+import { useLive, type HttpStatusView } from '../store.js'
 import { lostMajorityText } from './majority.js'
 import { mayShareAddress, pageOf } from './other-pages.js'
 
@@ -14,7 +14,7 @@ export function HealthLine() {
   const tone = useLive(({ nodeState }) => nodeState && toneOf(nodeState.status))
   const sentence = useLive(({ nodeState }) => nodeState?.status.verdict.summary)
   const view = useLive(({ nodeState }) =>
-    isAboutUnits(nodeState?.status.verdict.reasons[0]) ? 'services' : 'nodes',
+    isAboutReplicas(nodeState?.status.verdict.reasons[0]) ? 'services' : 'nodes',
   )
   const isTroubled = useLive(({ trouble }) => trouble !== null)
   return (
@@ -31,7 +31,7 @@ export function HealthLine() {
   )
 }
 
-function toneOf({ verdict, badSignals }: StatusView): 'good' | 'warn' | 'bad' {
+function toneOf({ verdict, badSignals }: HttpStatusView): 'good' | 'warn' | 'bad' {
   if (isFullyHealthy(verdict)) return 'good'
   return verdict.state === 'unavailable' || badSignals.length > 0 ? 'bad' : 'warn'
 }

@@ -1,10 +1,10 @@
 import { Panel } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
 import { duration, Time } from '../parts/time.js'
-import type { StatusView } from '../store.js'
+import type { HttpStatusView } from '../store.js'
 
 /** The figures to compare between the pages of two nodes. */
-export function LogPanel({ status }: { readonly status: StatusView }) {
+export function LogPanel({ status }: { readonly status: HttpStatusView }) {
   const { indexes, audit, term, logTimeMs, stateDigest, cluster } = status
   const certified = audit?.certified ?? null
   const age = certified?.ageMs == null ? '' : `, ${duration(certified.ageMs)} ago`

@@ -1,9 +1,9 @@
 /** One row per node: from its own report if it answers, else from what this node sees of it. */
 import { maxOf } from '../../base/lists.js'
 import { isProgressKnown, roleWord, silentAfterMs } from '../../domain/cluster-health/index.js'
-import type { OtherNode, StatusView } from '../store.js'
+import type { OtherNode, HttpStatusView } from '../store.js'
 
-export interface Member {
+export interface ShownMember {
   readonly id: string
   /** The Raft role, such as `leader` or `follower`. It also marks a `learner` and a node that is `leaving`. */
   readonly role: string
@@ -21,9 +21,12 @@ export interface Member {
   readonly catchesUp: string | null
 }
 
-type Facts = Omit<Member, 'id' | 'isSelf' | 'role'>
+type Facts = Omit<ShownMember, 'id' | 'isSelf' | 'role'>
 
-export function membersOf(status: StatusView, others: readonly OtherNode[]): readonly Member[] {
+export function membersOf(
+  status: HttpStatusView,
+  others: readonly OtherNode[],
+): readonly ShownMember[] {
   const head = maxOf([status.indexes.last, ...others.map(({ last }) => last)])
   return status.cluster.members.map((member) => {
     const { id } = member
@@ -34,7 +37,7 @@ export function membersOf(status: StatusView, others: readonly OtherNode[]): rea
   })
 }
 
-function ownFacts({ indexes, health, node, audit }: StatusView, head: number): Facts {
+function ownFacts({ indexes, health, node, audit }: HttpStatusView, head: number): Facts {
   const { last, commit, applied } = indexes
   return {
     isConnected: true,
@@ -48,7 +51,7 @@ function ownFacts({ indexes, health, node, audit }: StatusView, head: number): F
 }
 
 function peerFacts(
-  { peers, health }: StatusView,
+  { peers, health }: HttpStatusView,
   {
     id,
     report,
@@ -73,20 +76,20 @@ function peerFacts(
 function catchUpText({
   state,
   catchUp,
-}: NonNullable<StatusView['peers'][number]['replication']>): string | null {
+}: NonNullable<HttpStatusView['peers'][number]['replication']>): string | null {
   if (state === 'snapshot') return 'receiving a snapshot'
   if (catchUp === null || catchUp.caughtUp) return null
   return `catching up, round ${catchUp.rounds}`
 }
 
-function symptomsOf(health: StatusView['health'], id: string): string | null {
+function symptomsOf(health: HttpStatusView['health'], id: string): string | null {
   const found = health.find(({ node }) => node === id)
   return found === undefined || found.symptoms.length === 0 ? null : found.why
 }
 
 function roleOf(
-  { leader, node, role, peers }: StatusView,
-  member: StatusView['cluster']['members'][number],
+  { leader, node, role, peers }: HttpStatusView,
+  member: HttpStatusView['cluster']['members'][number],
 ): string {
   const isConnected = peers.find(({ id }) => id === member.id)?.connected ?? false
   const acts =
@@ -111,7 +114,7 @@ export interface NodeLink {
 }
 
 /** Returns one link for each measured pair of nodes, with its ends sorted by id. */
-export function linksOf(measured: StatusView['measuredLinks']): readonly NodeLink[] {
+export function linksOf(measured: HttpStatusView['measuredLinks']): readonly NodeLink[] {
   const links = new Map<string, NodeLink>()
   for (const { from, to, roundTripMs, silentMs } of measured) {
     const ends = from < to ? ([from, to] as const) : ([to, from] as const)

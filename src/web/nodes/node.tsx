@@ -2,14 +2,14 @@
 import { buildText } from '../../domain/cluster-health/index.js'
 import { escapeLine } from '../../domain/wording/index.js'
 import { LogPanel } from './log-panel.js'
-import { membersOf, type Member } from './members.js'
+import { membersOf, type ShownMember } from './members.js'
 import { pageOf } from './other-pages.js'
 import { Empty } from '../parts/answered.js'
 import { Notice, PageHeader, Panel } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
 import { Age, duration } from '../parts/time.js'
 import { linkTo } from '../routes.js'
-import { useLive, type StatusView } from '../store.js'
+import { useLive, type HttpStatusView } from '../store.js'
 
 export function Node({ id }: { readonly id: string }) {
   const status = useLive(({ nodeState }) => nodeState?.status)
@@ -76,7 +76,7 @@ function Link({
   status,
   id,
   silentMs,
-}: { readonly status: StatusView } & Pick<Member, 'id' | 'silentMs'>) {
+}: { readonly status: HttpStatusView } & Pick<ShownMember, 'id' | 'silentMs'>) {
   const peer = status.peers.find((candidate) => candidate.id === id)
   if (peer === undefined) return null
   const { connected, clientAddress, replication } = peer
@@ -98,7 +98,7 @@ function Link({
   )
 }
 
-function Own({ status }: { readonly status: StatusView }) {
+function Own({ status }: { readonly status: HttpStatusView }) {
   const { node, log, snapshot, audit, witnesses, watchers, raft, handovers, certificates } = status
   const own = certificates.find(({ name }) => name === node.id)
   return (

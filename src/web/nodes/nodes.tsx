@@ -2,7 +2,7 @@ import { differentBuildsLines, groupByBuild } from '../../domain/cluster-health/
 import { ClusterPanel } from './cluster-panel.js'
 import { LogPanel } from './log-panel.js'
 import { Notice, PageHeader } from '../parts/layout.js'
-import { useLive, type StatusView } from '../store.js'
+import { useLive, type HttpStatusView } from '../store.js'
 
 export function Nodes() {
   const status = useLive(({ nodeState }) => nodeState?.status)
@@ -19,7 +19,7 @@ export function Nodes() {
 }
 
 /** A node that is not connected may have been upgraded meanwhile, so it is left out. */
-function DifferentBuilds({ status: { node, peers } }: { readonly status: StatusView }) {
+function DifferentBuilds({ status: { node, peers } }: { readonly status: HttpStatusView }) {
   const connected = peers.filter((peer) => peer.connected)
   const lines = differentBuildsLines(groupByBuild([node, ...connected]))
   if (lines.length === 0) return null

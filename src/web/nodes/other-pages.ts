@@ -1,13 +1,13 @@
 import { isLoopback } from '../../base/address.js'
 import { membersOf } from '../../base/unknown-json.js'
-import type { StatusView } from '../store.js'
+import type { HttpStatusView } from '../store.js'
 
 const isLocal = ({ hostname }: URL): boolean => isLoopback(hostname.replace(/^\[(.*)\]$/, '$1'))
 
 /**
  * Returns the current view's URL on the page of `peer`, or null if the peer has no address that this browser can open.
  */
-export function pageOf({ pageUrl }: StatusView['peers'][number], here: URL): string | null {
+export function pageOf({ pageUrl }: HttpStatusView['peers'][number], here: URL): string | null {
   if (pageUrl === null || !URL.canParse(pageUrl)) return null
   const page = new URL(pageUrl)
   if (!/^https?:$/.test(page.protocol)) return null
@@ -20,7 +20,7 @@ export function pageOf({ pageUrl }: StatusView['peers'][number], here: URL): str
 }
 
 /** True if this node has `advertise.page`, and knows of no other address. A peer that it has never reached has told it none. */
-export function mayShareAddress({ configuration, peers }: StatusView): boolean {
+export function mayShareAddress({ configuration, peers }: HttpStatusView): boolean {
   const { page } = membersOf(configuration['advertise'])
   if (typeof page !== 'string') return false
   return peers.every(({ pageUrl }) => pageUrl === null || pageUrl === page.replace(/\/?$/, '/'))

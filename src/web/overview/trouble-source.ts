@@ -4,7 +4,7 @@ import type { IncidentAnswer, TimelineAnswer } from '../../server/api/status-por
 import { routeWith } from '../routes.js'
 import { nodeClient, readRoute } from '../node-client.js'
 
-/** Reports of units are read each time. What comes from the log is read once, so make a new source when that moves. */
+/** Reports of replicas are read each time. What comes from the log is read once, so make a new source when that moves. */
 export function troubleSource(): Omit<TroubleSource, 'list'> {
   return {
     get: remembering((path) => nodeClient.get(path)),

@@ -12,7 +12,7 @@ import { useBeat } from '../parts/time.js'
 import { linkTo } from '../routes.js'
 import { serviceLink } from '../services/links.js'
 import { useStandingList } from '../standing/standing-list.js'
-import type { StatusView } from '../store.js'
+import type { HttpStatusView } from '../store.js'
 import { useRefreshed, useValuesVersion } from '../settled.js'
 import { rulesSource, troubleSource } from './trouble-source.js'
 
@@ -21,7 +21,7 @@ const linesShown = 3
 const rulesKeptMs = 60_000
 
 interface TroubleProps {
-  readonly status: StatusView
+  readonly status: HttpStatusView
   readonly services: ServiceList | undefined
 }
 

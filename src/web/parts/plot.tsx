@@ -7,11 +7,11 @@ import {
   drawThreshold,
   figure,
   withGaps,
-  type Mark,
-  type Series,
+  type SeriesMark,
+  type PlottedSeries,
 } from './signal-series.js'
 
-interface Line extends Series {
+interface Line extends PlottedSeries {
   readonly name: string
   readonly isMain: boolean
 }
@@ -22,7 +22,7 @@ export interface Plotted {
   readonly intervalMs: number
   readonly from: number
   readonly to: number
-  readonly marks: readonly Mark[]
+  readonly marks: readonly SeriesMark[]
   /** It is drawn as a horizontal line, and is always in view. */
   readonly threshold?: number | undefined
   readonly startsAtZero?: boolean

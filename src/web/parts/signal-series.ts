@@ -1,7 +1,7 @@
 import type uPlot from 'uplot'
 import { upperMedianOf } from '../../base/numbers.js'
 
-export interface Series {
+export interface PlottedSeries {
   readonly times: readonly number[]
   /** Null where nothing was measured. */
   readonly values: readonly (number | null)[]
@@ -21,7 +21,7 @@ interface Summary {
 }
 
 /** Summarizes a series in figures, as a text alternative to the plot. */
-export function summaryOf({ times, values }: Series, since: number): Summary {
+export function summaryOf({ times, values }: PlottedSeries, since: number): Summary {
   const measured = values.flatMap((value, i) =>
     value === null ? [] : [{ at: times[i] ?? 0, value }],
   )
@@ -45,7 +45,7 @@ export function figure(value: number, unit = ''): string {
 }
 
 /** Inserts nulls, so that the line is not drawn across a gap in the samples. */
-export function withGaps({ times, values }: Series, intervalMs: number): Series {
+export function withGaps({ times, values }: PlottedSeries, intervalMs: number): PlottedSeries {
   const gapMs = 3 * intervalMs
   const [shownTimes, shownValues]: [number[], (number | null)[]] = [[], []]
   for (const [i, at] of times.entries()) {
@@ -61,7 +61,7 @@ export function withGaps({ times, values }: Series, intervalMs: number): Series 
 }
 
 /** A vertical line in a plot. Its label is "rollback", or the number of a change in the list below the plot. */
-export interface Mark {
+export interface SeriesMark {
   readonly at: number
   readonly text: string
   /** True for the blamed change. */
@@ -74,7 +74,7 @@ const nearPx = 14
 
 /** Returns a uPlot hook that draws the marks. Labels of nearby marks are stacked. */
 export function drawMarks(
-  marks: readonly Mark[],
+  marks: readonly SeriesMark[],
   colours: { readonly main: string; readonly other: string },
 ): (plot: uPlot) => void {
   return (plot) => {

@@ -1,4 +1,4 @@
-/** Who runs a change: the sentence, and the units that do not. */
+/** Who runs a change: the sentence, and the replicas that do not. */
 import { useRef } from 'preact/hooks'
 import {
   adoptionText,
@@ -30,13 +30,13 @@ const Requests = onDemand(async () => (await import('./requests.js')).Requests)
 const everyMs = { moving: 1000, settled: 5000 }
 
 /** Shows nothing if the node cannot say, or if the cluster does not use reports. */
-export function Units({
+export function Replicas({
   changeId,
   rules,
   title = 'Replicas',
   hasEnded = false,
 }: {
-  /** True for a temporary change that has ended. Its units have nothing to recover from. */
+  /** True for a temporary change that has ended. Its replicas have nothing to recover from. */
   readonly hasEnded?: boolean
   readonly title?: string
   readonly changeId: string

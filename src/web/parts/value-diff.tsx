@@ -60,9 +60,9 @@ interface Props extends PathDifference {
 }
 
 /** `replaced` means that the old value is not verified, so the difference is unknown. */
-export type Edit = 'replaced' | 'new' | 'deleted' | 'unchanged' | 'changed'
+export type ShownEdit = 'replaced' | 'new' | 'deleted' | 'unchanged' | 'changed'
 
-export function editOf(item: PathDifference): Edit {
+export function editOf(item: PathDifference): ShownEdit {
   const { before, after } = sidesOf(item)
   if (after === undefined || after.kind === 'deleted') return 'deleted'
   if (item.unverified !== undefined) return 'replaced'

@@ -15,21 +15,21 @@ export interface MemberKey extends KeyStanding {
   readonly key: PersonKey
 }
 
-export interface Member {
+export interface DirectoryMember {
   readonly person: Person
   readonly groups: readonly string[]
   readonly keys: readonly MemberKey[]
 }
 
-export interface OpenChange {
+export interface OpenPeopleChange {
   readonly changeId: string
   readonly title: string
 }
 
 export interface Directory {
-  readonly members: readonly Member[]
+  readonly members: readonly DirectoryMember[]
   /** The open changes of people, keys and groups. */
-  readonly open: readonly OpenChange[]
+  readonly open: readonly OpenPeopleChange[]
   /** False while it has only the first members, without their keys. */
   readonly isComplete: boolean
 }
@@ -44,7 +44,10 @@ export function useDirectory(): Answer<Directory> {
   const reader = useSigner()?.keyId ?? ''
   const version = useLive(({ nodeState }) => nodeState?.version)
   const beat = useBeat(askEveryMs)
-  const last = useRef<{ readonly stamp: string; readonly members: readonly Member[] } | null>(null)
+  const last = useRef<{
+    readonly stamp: string
+    readonly members: readonly DirectoryMember[]
+  } | null>(null)
   const first = useSettled(readFirstMembers, '')
   const isStarted = first.kind !== 'waiting'
   const whole = useRefreshed(async (): Promise<Directory | null> => {
@@ -55,7 +58,7 @@ export function useDirectory(): Answer<Directory> {
     ])
     // Most changes concern nobody's record, and must not make a large company be read again.
     const updates = [...open, ...newest].map(({ updatedIndex }) => updatedIndex)
-    const stampOf = (members: readonly Member[]): string =>
+    const stampOf = (members: readonly DirectoryMember[]): string =>
       [reader, ...updates, members.some(hasNewKey) && beat].join()
     if (last.current === null || last.current.stamp !== stampOf(last.current.members)) {
       const members = await readMembers()
@@ -73,7 +76,7 @@ export function useDirectory(): Answer<Directory> {
 
 const aboutPeople = /^\/sys\/(people|keys|groups)\//
 
-const hasNewKey = ({ keys }: Member): boolean =>
+const hasNewKey = ({ keys }: DirectoryMember): boolean =>
   keys.some(
     ({ state, countsFrom = 0 }) =>
       state === 'pending' || (state === 'waiting' && countsFrom <= Date.now()),
@@ -83,7 +86,7 @@ async function readFirstMembers(): Promise<Directory> {
   return { members: await readPeople(firstMembers), open: [], isComplete: false }
 }
 
-async function readPeople(limit = Infinity): Promise<readonly Member[]> {
+async function readPeople(limit = Infinity): Promise<readonly DirectoryMember[]> {
   const [people, groups] = await Promise.all([
     nodeClient.list('/sys/people/', { limit }),
     nodeClient.list('/sys/groups/'),
@@ -101,7 +104,7 @@ async function readPeople(limit = Infinity): Promise<readonly Member[]> {
   }))
 }
 
-async function readMembers(): Promise<readonly Member[]> {
+async function readMembers(): Promise<readonly DirectoryMember[]> {
   const [members, entries] = await Promise.all([readPeople(), nodeClient.list('/sys/keys/')])
   const keys = groupedBy(
     entries.value.flatMap((entry) =>
@@ -119,7 +122,7 @@ async function readMembers(): Promise<readonly Member[]> {
   }))
 }
 
-export function matchesSearch({ person, groups }: Member, search: string): boolean {
+export function matchesSearch({ person, groups }: DirectoryMember, search: string): boolean {
   const { id, displayName, accounts = [], sponsor = '' } = person
   const text = [id, displayName, sponsor, ...accounts, ...groups].join(' ').toLowerCase()
   return (search.toLowerCase().match(/\S+/g) ?? []).every((word) => text.includes(word))

@@ -21,10 +21,10 @@ import { useSettled } from '../settled.js'
 import { editOf } from '../values/edits.js'
 import { ProposalForm } from '../values/proposal-form.js'
 import { taskLink } from './links.js'
-import type { Cluster } from './read-cluster.js'
+import type { PeopleCluster } from './read-cluster.js'
 
 export interface TaskProps {
-  readonly cluster: Cluster
+  readonly cluster: PeopleCluster
   readonly person: Person
   readonly query: Query
 }
@@ -36,7 +36,7 @@ export function IdentityProposal({
   otherChoice = '#/people',
   children,
 }: {
-  readonly cluster: Cluster
+  readonly cluster: PeopleCluster
   readonly change: IdentityChange
   readonly intro: ComponentChildren
   /** The link back to the choice of groups. */
@@ -120,7 +120,7 @@ function NotAllowed({
   cluster,
   change,
 }: {
-  readonly cluster: Cluster
+  readonly cluster: PeopleCluster
   readonly change: IdentityChange
 }) {
   const { governed } = cluster.found

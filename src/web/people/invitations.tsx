@@ -9,20 +9,20 @@ import {
 import type { InvitationsAnswer } from '../../server/api/status-port/index.js'
 import { isOpenInvitation, subjectText, verifyRecords } from '../../tasks/people/index.js'
 import { postJson } from '../http.js'
-import { signatureOf, useSigner, type Signer } from '../keys/signer.js'
+import { signatureOf, useSigner, type PageSigner } from '../keys/signer.js'
 import { nodeClient, readRoute } from '../node-client.js'
 import { FailureNote } from '../parts/answered.js'
 import { capitalised } from '../parts/phrases.js'
 import { Age } from '../parts/time.js'
 import { routeWith } from '../routes.js'
 import { useAttempt, useSettled, valueIn } from '../settled.js'
-import type { Cluster } from './read-cluster.js'
+import type { PeopleCluster } from './read-cluster.js'
 
 export const readInvitations = (keyId: string): Promise<InvitationsAnswer> =>
   readRoute(routeWith('/invitations', { keyId }))
 
 /** Returns the signer in the form that the client's code takes. */
-export const asClientSigner = (signer: Signer): Parameters<typeof signWithdrawal>[1] => ({
+export const asClientSigner = (signer: PageSigner): Parameters<typeof signWithdrawal>[1] => ({
   keyId: signer.keyId,
   sign: (bytes) => signatureOf(bytes, signer),
 })
@@ -33,7 +33,7 @@ export function InvitationsOf({
   keys,
   title,
 }: {
-  readonly cluster: Cluster
+  readonly cluster: PeopleCluster
   readonly keys: readonly { readonly keyId: string }[]
   readonly title: string
 }) {
@@ -53,7 +53,7 @@ export function InvitationsOf({
   if (answer.kind === 'failed') return <FailureNote failure={answer.failure} />
   if (answer.kind === 'waiting' || answer.value.length + withdrawn === 0) return null
   const open = answer.value.map(({ terms }) => terms)
-  const withdraw = (terms: SignedTerms, by: Signer): void => {
+  const withdraw = (terms: SignedTerms, by: PageSigner): void => {
     attempt(async () => {
       // One line holds the invitations of all environments of a service, so none of them may stay valid.
       for (const one of open.filter((other) => areInvitedTogether(terms, other)))

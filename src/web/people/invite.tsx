@@ -9,14 +9,14 @@ import {
   invitationLink,
   signedTermsOf,
   signInvitation,
-  type Terms,
+  type InvitationTerms,
 } from '../../client/api/invitations/index.js'
 import { escapeLine, plainWords } from '../../domain/wording/index.js'
 import { refuseInviter, subjectText } from '../../tasks/people/index.js'
 import { addressOf } from '../addresses.js'
 import { failureOf, postJson } from '../http.js'
 import { CannotSign, useObstacles } from '../keys/can-sign.js'
-import { useSigner, type Signer } from '../keys/signer.js'
+import { useSigner, type PageSigner } from '../keys/signer.js'
 import { useLogin } from '../login/login.js'
 import { namedRestores } from '../named-restores.js'
 import { Empty, FailureNote } from '../parts/answered.js'
@@ -26,9 +26,9 @@ import { useAttempt, valueIn } from '../settled.js'
 import { GroupChoices } from './group-choices.js'
 import type { TaskProps } from './identity-proposal.js'
 import { asClientSigner, InvitationsOf, readInvitations } from './invitations.js'
-import type { Cluster } from './read-cluster.js'
+import type { PeopleCluster } from './read-cluster.js'
 
-type Subject = Pick<Terms, 'adds' | 'id' | 'groups'>
+type Subject = Pick<InvitationTerms, 'adds' | 'id' | 'groups'>
 
 const dayMs = 86_400_000
 
@@ -38,7 +38,7 @@ const lives = [
   ['7 days', invitationLimits.lifeMsMax],
 ] as const
 
-export function Invite({ cluster }: { readonly cluster: Cluster }) {
+export function Invite({ cluster }: { readonly cluster: PeopleCluster }) {
   const { groups, people } = cluster.found
   const { issuer } = useLogin()
   const [id, setId] = useState('')
@@ -85,7 +85,7 @@ export function Invite({ cluster }: { readonly cluster: Cluster }) {
   )
 }
 
-function problemOf({ id, groups }: Subject, { found }: Cluster): string | null {
+function problemOf({ id, groups }: Subject, { found }: PeopleCluster): string | null {
   if (!isId(id)) return 'Use only small letters a to z, digits and “-”, as in erin-li.'
   const known = found.governed.person(id)
   if (known?.status === 'removed') return `${id} was removed, and a name cannot be used again.`
@@ -112,7 +112,7 @@ export function InviteKey({ cluster, person: { id, kind } }: TaskProps) {
 }
 
 interface Made {
-  readonly terms: Terms
+  readonly terms: InvitationTerms
   readonly link: string
 }
 
@@ -122,7 +122,7 @@ function InvitationForm({
   isSound,
   children,
 }: {
-  readonly cluster: Cluster
+  readonly cluster: PeopleCluster
   readonly subject: Subject
   readonly isSound: boolean
   /** The fields. They show their problems only once the user has tried to sign. */
@@ -179,9 +179,9 @@ function InvitationForm({
 }
 
 function whyMayNotInvite(
-  { found }: Cluster,
-  { person, keyId }: Signer,
-  offer: Omit<Terms, 'keyId'>,
+  { found }: PeopleCluster,
+  { person, keyId }: PageSigner,
+  offer: Omit<InvitationTerms, 'keyId'>,
 ): string | null {
   try {
     // While the name is being typed, any valid one stands for it.
@@ -192,7 +192,7 @@ function whyMayNotInvite(
   }
 }
 
-async function makeLink(offer: Omit<Terms, 'keyId'>, signer: Signer): Promise<Made> {
+async function makeLink(offer: Omit<InvitationTerms, 'keyId'>, signer: PageSigner): Promise<Made> {
   const { pins } = await readInvitations(signer.keyId)
   const invitation = await signInvitation(
     { ...pins, restores: namedRestores() },

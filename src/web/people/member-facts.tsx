@@ -7,7 +7,7 @@ import { capitalised } from '../parts/phrases.js'
 import { Upcoming } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
-import type { Directory, Member, MemberKey } from './directory.js'
+import type { Directory, DirectoryMember, MemberKey } from './directory.js'
 import { MemberLink, taskLink } from './links.js'
 
 /** The id comes first, because only it is unique: anybody can be given the display name of another. */
@@ -44,7 +44,7 @@ export function OtherNames({ of: { id, displayName, accounts = [] } }: { readonl
   )
 }
 
-export function Groups({ of: { groups, person } }: { readonly of: Member }) {
+export function Groups({ of: { groups, person } }: { readonly of: DirectoryMember }) {
   if (groups.length === 0) {
     return <span class="quiet">{person.kind === 'human' ? 'None, so cannot approve' : 'None'}</span>
   }
@@ -122,7 +122,7 @@ export function KeyState({ of: { state, countsFrom } }: { readonly of: MemberKey
   }
 }
 
-export function KeySummary({ keys, person }: Pick<Member, 'keys' | 'person'>) {
+export function KeySummary({ keys, person }: Pick<DirectoryMember, 'keys' | 'person'>) {
   const current = keys.filter(({ state }) => state !== 'revoked')
   const revoked = keys.length - current.length
   return (

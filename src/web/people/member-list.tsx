@@ -16,7 +16,7 @@ import { linkTo, type Query } from '../routes.js'
 import { Paged } from '../services/paged.js'
 import { useRefreshed } from '../settled.js'
 import { useLive } from '../store.js'
-import { matchesSearch, type Directory, type Member } from './directory.js'
+import { matchesSearch, type Directory, type DirectoryMember } from './directory.js'
 import { taskLink } from './links.js'
 import { Groups, Identity, KeySummary, Scope, Sponsor } from './member-facts.js'
 import { RemovedList } from './member-page.js'
@@ -136,7 +136,8 @@ function Listing({ directory, query }: { readonly directory: Directory; readonly
   const { members, isComplete } = directory
   const tab = tabs.find(({ name }) => name === show) ?? humans
   const matching = members.filter((member) => matchesSearch(member, q))
-  const rowsOf = ({ has }: Tab): readonly Member[] => matching.filter(({ person }) => has(person))
+  const rowsOf = ({ has }: Tab): readonly DirectoryMember[] =>
+    matching.filter(({ person }) => has(person))
   // The first members tell only how the first page begins.
   const rows = isComplete || (tab !== removed && page === undefined) ? rowsOf(tab) : []
   const elsewhere = tabs.find((other) => rowsOf(other).length > 0)
@@ -200,13 +201,16 @@ function Listing({ directory, query }: { readonly directory: Directory; readonly
   )
 }
 
-function columnsOf(tab: Tab, directory: Directory): readonly Column<Member>[] {
-  const groups: Column<Member> = { title: 'Groups', of: (member) => <Groups of={member} /> }
-  const sponsor: Column<Member> = {
+function columnsOf(tab: Tab, directory: Directory): readonly Column<DirectoryMember>[] {
+  const groups: Column<DirectoryMember> = {
+    title: 'Groups',
+    of: (member) => <Groups of={member} />,
+  }
+  const sponsor: Column<DirectoryMember> = {
     title: 'Sponsor',
     of: ({ person }) => <Sponsor of={person} directory={directory} />,
   }
-  const scope = (title: string): Column<Member> => ({
+  const scope = (title: string): Column<DirectoryMember> => ({
     title,
     of: ({ person }) => <Scope of={person} />,
   })

@@ -6,7 +6,7 @@ import { onDemand } from '../parts/on-demand.js'
 import { Facts, Table, type Column } from '../parts/table.js'
 import { Age } from '../parts/time.js'
 import { Empty } from '../parts/answered.js'
-import { sponsoredBy, type Directory, type Member, type MemberKey } from './directory.js'
+import { sponsoredBy, type Directory, type DirectoryMember, type MemberKey } from './directory.js'
 import { MemberLink, taskLink, Trail } from './links.js'
 import { Groups, KeyState, kindOfKey, OtherNames, Scope, Sponsor } from './member-facts.js'
 
@@ -19,7 +19,7 @@ export function MemberPage({
   member,
 }: {
   readonly directory: Directory
-  readonly member: Member
+  readonly member: DirectoryMember
 }) {
   const { person, keys } = member
   const { id, kind, status } = person
@@ -107,7 +107,7 @@ export function MemberPage({
   )
 }
 
-function keyColumns({ person }: Member): readonly Column<MemberKey>[] {
+function keyColumns({ person }: DirectoryMember): readonly Column<MemberKey>[] {
   return [
     { title: 'Fingerprint', of: ({ key }) => <code>{shortCode(key.keyId)}</code> },
     { title: 'Kind', of: ({ key }) => kindOfKey(key, person) },

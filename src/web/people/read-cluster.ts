@@ -9,7 +9,7 @@ import { currentSigner } from '../keys/signer.js'
 import { nodeClient } from '../node-client.js'
 import { valueIn } from '../settled.js'
 
-export interface Cluster {
+export interface PeopleCluster {
   readonly clusterId: string
   readonly genesis: Genesis
   readonly found: Governance
@@ -17,14 +17,14 @@ export interface Cluster {
   readonly revisions: ReadonlyMap<string, number>
 }
 
-export async function readGenesis(): Promise<Pick<Cluster, 'clusterId' | 'genesis'>> {
+export async function readGenesis(): Promise<Pick<PeopleCluster, 'clusterId' | 'genesis'>> {
   const bytes = new Uint8Array(valueIn(await fetchBytes('/genesis')))
   const { genesis, clusterId } = unlessRefused(decodeGenesis(bytes))
   if ((currentSigner()?.clusterId ?? clusterId) === clusterId) return { genesis, clusterId }
   throw new CountersignError('WRONG_CLUSTER', 'Your key was opened for another cluster.')
 }
 
-export async function readCluster(): Promise<Cluster> {
+export async function readCluster(): Promise<PeopleCluster> {
   const { genesis, clusterId } = await readGenesis()
   const revisions = new Map<string, number>()
   const list: ClusterReads['list'] = async (prefix, options) => {

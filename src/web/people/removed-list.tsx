@@ -2,7 +2,7 @@
 import { hasEmail } from '../../domain/logins/index.js'
 import { Answered } from '../parts/answered.js'
 import { Notice } from '../parts/layout.js'
-import { sponsoredBy, type Directory, type Member } from './directory.js'
+import { sponsoredBy, type Directory, type DirectoryMember } from './directory.js'
 import { LastingLogin } from './lasting-login.js'
 import { taskLink } from './links.js'
 import { Identity } from './member-facts.js'
@@ -13,7 +13,7 @@ export function RemovedList({
   members,
 }: {
   readonly directory: Directory
-  readonly members: readonly Member[]
+  readonly members: readonly DirectoryMember[]
 }) {
   const search = useSecretSearch()
   return (

@@ -2,7 +2,7 @@
 import { mapInGroups } from '../../base/map-in-groups.js'
 import type { ClusterReads } from '../../client/changes/index.js'
 import { escapeLine } from '../../domain/wording/index.js'
-import type { ChangeRow } from '../../server/api/status-port/index.js'
+import type { ListedChangeRow } from '../../server/api/status-port/index.js'
 import {
   keyFolderTexts,
   searchSecrets,
@@ -28,7 +28,7 @@ const withAllPaths: ClusterReads = {
   async listChanges(query) {
     const { value: rows, revision } = await nodeClient.listChanges(query)
     const value = await mapInGroups(
-      rows as readonly ChangeRow[],
+      rows as readonly ListedChangeRow[],
       async (row) =>
         row.pathCount > row.paths.length
           ? { ...row, paths: (await nodeClient.getChange(row.changeId)).value.paths }

@@ -2,26 +2,26 @@
 import { useState } from 'preact/hooks'
 import { isLayoutPath, isPath } from '../../core/approval/index.js'
 import { Field } from '../parts/layout.js'
-import type { Fields } from '../values/proposal-form.js'
-import type { Environment } from './read-settings.js'
+import type { ProposalFields } from '../values/proposal-form.js'
+import type { ServiceEnvironment } from './read-settings.js'
 import { newSettingEdit } from './setting-cell.js'
 
 export function AddSetting({
   environments,
   fields: { draft, change },
 }: {
-  readonly environments: readonly Environment[]
-  readonly fields: Fields
+  readonly environments: readonly ServiceEnvironment[]
+  readonly fields: ProposalFields
 }) {
   const [name, setName] = useState('')
   const [problem, setProblem] = useState<string>()
-  const problemIn = ({ title, folder, settings }: Environment): string | undefined => {
+  const problemIn = ({ title, folder, settings }: ServiceEnvironment): string | undefined => {
     if (!isPath(folder + name) || isLayoutPath(folder + name))
       return 'A name looks like POOL_SIZE or db/host: letters, digits and . _ - in each segment.'
     const isThere = settings.has(name) || draft.edits.some(({ path }) => path === folder + name)
     return isThere ? `${title} has ${name} already. Edit it in its row.` : undefined
   }
-  const add = (environment: Environment): void => {
+  const add = (environment: ServiceEnvironment): void => {
     const found = problemIn(environment)
     setProblem(found)
     if (found !== undefined) return

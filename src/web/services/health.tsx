@@ -2,11 +2,11 @@ import {
   healthReasonText,
   serviceHealthText,
   serviceHealthTones,
-  unitStateText,
-  unitStateTones,
+  replicaStateText,
+  replicaStateTones,
   type ServiceTone,
 } from '../../domain/services/index.js'
-import type { ServiceCell, ServiceHealth, UnitState } from '../../domain/queries/index.js'
+import type { ServiceCell, ServiceHealth, ReplicaState } from '../../domain/queries/index.js'
 import { Badge, type Tone } from '../parts/badge.js'
 
 const tones: Readonly<Record<ServiceTone, Tone>> = {
@@ -23,17 +23,17 @@ export function HealthBadge({ of }: { readonly of: ServiceHealth }) {
   return <Badge tone={toneOfHealth(of)}>{serviceHealthText(of)}</Badge>
 }
 
-export function UnitBadge({ of }: { readonly of: UnitState }) {
-  return <Badge tone={tones[unitStateTones[of]]}>{unitStateText(of)}</Badge>
+export function ReplicaBadge({ of }: { readonly of: ReplicaState }) {
+  return <Badge tone={tones[replicaStateTones[of]]}>{replicaStateText(of)}</Badge>
 }
 
-/** Up to this many units get a mark each. More are drawn as shares of one bar. */
+/** Up to this many replicas get a mark each. More are drawn as shares of one bar. */
 const marksMax = 8
 
 /** The marks only repeat the words, so screen readers skip them. */
 export function CellHealth({ cell }: { readonly cell: ServiceCell }) {
-  const shares = Object.entries(unitStateTones)
-    .map(([state, tone]) => ({ tone: tones[tone], count: cell.states[state as UnitState] ?? 0 }))
+  const shares = Object.entries(replicaStateTones)
+    .map(([state, tone]) => ({ tone: tones[tone], count: cell.states[state as ReplicaState] ?? 0 }))
     .filter(({ count }) => count > 0)
   const isBar = shares.reduce((sum, { count }) => sum + count, 0) > marksMax
   const marks = shares.flatMap((share) =>

@@ -14,7 +14,7 @@ export const serviceLink = (name: string, query?: QueryValues): string =>
   linkTo(['services', name], query)
 
 /** Reports whether the view of services explains this reason of the cluster's verdict. */
-export const isAboutUnits = (reason: { readonly kind: string } | undefined): boolean =>
+export const isAboutReplicas = (reason: { readonly kind: string } | undefined): boolean =>
   ['reader-refusing', 'reader-behind', 'reader-stopped', 'reader-unrestored'].includes(
     reason?.kind ?? '',
   )

@@ -3,7 +3,7 @@ import { useAnswer, type Answer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { useBeat } from '../parts/time.js'
 
-/** Reports of units are not in the log, so no event tells of them. */
+/** Reports of replicas are not in the log, so no event tells of them. */
 const refreshMs = 3000
 
 export function useLiveAnswer<T>(route: string): Answer<T> {

@@ -10,7 +10,7 @@ import { takesFiles } from '../values/paste/paste-link.js'
 
 export const settingsMax = 2000
 
-export interface Setting {
+export interface ServiceSetting {
   readonly entry: EntryView
   /** The whole value in one line. Safe to print. */
   readonly line: string
@@ -20,22 +20,22 @@ export interface Setting {
   readonly isShared: boolean
 }
 
-export interface Environment {
+export interface ServiceEnvironment {
   /** Safe to print. */
   readonly title: string
   readonly folder: string
   /** True if a name may be missing only because the user may not read it. */
   readonly isPartial: boolean
-  readonly settings: ReadonlyMap<string, Setting>
+  readonly settings: ReadonlyMap<string, ServiceSetting>
   /** The environment that it is promoted from. */
-  readonly source?: Environment | undefined
+  readonly source?: ServiceEnvironment | undefined
   /** The names whose values differ from those in `source`. */
   readonly differing: ReadonlySet<string>
 }
 
 export interface ServiceSettings {
   /** Sources first. */
-  readonly environments: readonly Environment[]
+  readonly environments: readonly ServiceEnvironment[]
   readonly names: readonly string[]
   /** False if there are more names than were read. */
   readonly isWhole: boolean
@@ -57,7 +57,7 @@ export async function readSettings(cells: readonly ServiceCell[]): Promise<Servi
       return { place, lists: await Promise.all(prefixes.map(readPrefix)) }
     }),
   )
-  const environments: Environment[] = []
+  const environments: ServiceEnvironment[] = []
   for (const { place, lists } of read) {
     const { folder, isPartial } = place
     const settings = settingsOf(lists)
@@ -100,8 +100,8 @@ async function readPrefix(prefix: string): Promise<Listed> {
 }
 
 /** The first list is the service's own folder. */
-function settingsOf(lists: readonly Listed[]): ReadonlyMap<string, Setting> {
-  const settings = new Map<string, Setting>()
+function settingsOf(lists: readonly Listed[]): ReadonlyMap<string, ServiceSetting> {
+  const settings = new Map<string, ServiceSetting>()
   for (const [at, { prefix, entries }] of lists.entries()) {
     for (const entry of entries) {
       const { path, content } = entry
@@ -114,7 +114,7 @@ function settingsOf(lists: readonly Listed[]): ReadonlyMap<string, Setting> {
   return settings
 }
 
-type Side = Pick<Environment, 'settings' | 'isPartial'>
+type Side = Pick<ServiceEnvironment, 'settings' | 'isPartial'>
 
 /** Two secrets cannot be compared. */
 function differingNames(from: Side, to: Side): readonly string[] {

@@ -10,8 +10,8 @@ import { Table } from '../parts/table.js'
 import { linkTo, type Query } from '../routes.js'
 import { useRefreshed } from '../settled.js'
 import { useHidings, useLive } from '../store.js'
-import type { Edit } from '../values/edits.js'
-import { ProposalForm, type Fields } from '../values/proposal-form.js'
+import type { ValueEdit } from '../values/edits.js'
+import { ProposalForm, type ProposalFields } from '../values/proposal-form.js'
 import { AddSetting } from './add-setting.js'
 import { readSettings, settingsMax, type ServiceSettings } from './read-settings.js'
 import { SettingCell } from './setting-cell.js'
@@ -67,9 +67,9 @@ export function ServiceValues({ service: { name, cells }, query }: Props) {
 /** Each environment has its own rules, stages and rollback, and the nodes refuse a change whose paths have different readers. */
 function splitEdits(
   { environments, readership }: ServiceSettings,
-  edits: readonly Edit[],
-): readonly (readonly Edit[])[] {
-  const placeOf = ({ path }: Edit): number =>
+  edits: readonly ValueEdit[],
+): readonly (readonly ValueEdit[])[] {
+  const placeOf = ({ path }: ValueEdit): number =>
     environments.findIndex(({ folder }) => path.startsWith(folder))
   const sorted = edits.toSorted((a, b) => placeOf(a) - placeOf(b))
   return [
@@ -83,7 +83,7 @@ function ValueTable({
   query,
 }: {
   readonly read: ServiceSettings
-  readonly fields: Fields
+  readonly fields: ProposalFields
   readonly query: Query
 }) {
   const { environments } = read

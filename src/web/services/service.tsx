@@ -1,4 +1,4 @@
-/** One service: its environments and units, its values, its file and its history. */
+/** One service: its environments and replicas, its values, its file and its history. */
 import { useRef } from 'preact/hooks'
 import { counted } from '../../base/wording.js'
 import { environmentText } from '../../domain/services/index.js'
@@ -21,7 +21,7 @@ import { CellHealth, HealthBadge, toneOfHealth } from './health.js'
 import { History } from './history.js'
 import { EditLink, serviceLink } from './links.js'
 import { useLiveAnswer } from './live-answer.js'
-import { UnitList } from './unit-list.js'
+import { ReplicaList } from './unit-list.js'
 
 const ServiceValues = onDemand(async () => (await import('./service-values.js')).ServiceValues)
 
@@ -39,7 +39,7 @@ const tabs = [
 
 export function Service({ name, query }: { readonly name: string; readonly query: Query }) {
   const asked = useLiveAnswer<ServiceDetail>(routeWith('/service', { name, unit: query['unit'] }))
-  // The last answer stays while the user types the name of a unit.
+  // The last answer stays while the user types the name of a replica.
   const last = useRef(asked)
   if (asked.kind !== 'waiting') last.current = asked
   const answer = last.current
@@ -65,13 +65,13 @@ export function Service({ name, query }: { readonly name: string; readonly query
   // Links keep the name that is in the address, which may be that of one environment's record.
   const service = { ...answer.value, name }
   const [show] = tabs.find(([each]) => each === query['show']) ?? tabs[0]
-  const units = cells.reduce((sum, cell) => sum + cell.units, 0)
+  const replicas = cells.reduce((sum, cell) => sum + cell.units, 0)
   return (
     <>
       <PageHeader title={<UserText of={answer.value.name} />} trail={trail}>
         <HealthBadge of={health} />
         <span>
-          {counted(units, 'replica')} in {counted(cells.length, 'environment')}
+          {counted(replicas, 'replica')} in {counted(cells.length, 'environment')}
         </span>
       </PageHeader>
       <div class="stack">
@@ -93,7 +93,7 @@ export function Service({ name, query }: { readonly name: string; readonly query
                 <Card key={cell.environment} service={service} cell={cell} />
               ))}
             </div>
-            <UnitList service={service} query={query} />
+            <ReplicaList service={service} query={query} />
           </>
         )}
         {show === 'values' && <ServiceValues service={answer.value} query={query} />}

@@ -10,27 +10,27 @@ import { linkTo } from '../routes.js'
 import { useAttempt } from '../settled.js'
 import { editOfEntry } from '../values/edit-at.js'
 import { EditFields } from '../values/edit-fields.js'
-import { editOf, isUntouched, newEdit, problemsOf, putOf, type Edit } from '../values/edits.js'
-import type { Fields } from '../values/proposal-form.js'
-import type { Environment, Setting } from './read-settings.js'
+import { editOf, isUntouched, newEdit, problemsOf, putOf, type ValueEdit } from '../values/edits.js'
+import type { ProposalFields } from '../values/proposal-form.js'
+import type { ServiceEnvironment, ServiceSetting } from './read-settings.js'
 
 /** A longer value is cut, and compared line by line. */
 const lineLengthMax = 80
 
 interface Props {
   readonly name: string
-  readonly environment: Environment
-  readonly environments: readonly Environment[]
-  readonly fields: Fields
+  readonly environment: ServiceEnvironment
+  readonly environments: readonly ServiceEnvironment[]
+  readonly fields: ProposalFields
 }
 
 /** A new value gets the type that its name has in another environment. Only a promotion copies the value. */
 export function newSettingEdit(
   name: string,
-  { folder }: Environment,
-  environments: readonly Environment[],
-  edits: readonly Edit[],
-): Edit {
+  { folder }: ServiceEnvironment,
+  environments: readonly ServiceEnvironment[],
+  edits: readonly ValueEdit[],
+): ValueEdit {
   const others = environments.flatMap((other) => {
     const edit = edits.find(({ path, form }) => path === other.folder + name && form !== 'delete')
     const entry = other.settings.get(name)?.entry
@@ -46,8 +46,8 @@ export function SettingCell({ name, environment, environments, fields }: Props) 
   const path = environment.folder + name
   const setting = environment.settings.get(name)
   // Fields that were only opened are no part of the draft.
-  const [opened, setOpened] = useState<Edit>()
-  const first = useRef<Edit>(undefined)
+  const [opened, setOpened] = useState<ValueEdit>()
+  const first = useRef<ValueEdit>(undefined)
   const drafted = draft.edits.find((one) => one.path === path)
   const edit = drafted ?? opened
   const { attempt, failure } = useAttempt()
@@ -64,7 +64,7 @@ export function SettingCell({ name, environment, environments, fields }: Props) 
     isFollowed.current = true
     setOpened(first.current ?? newSettingEdit(name, environment, environments, draft.edits))
   }
-  const set = (next: Edit | undefined): void => {
+  const set = (next: ValueEdit | undefined): void => {
     const isSame = next && first.current && isUntouched(next, first.current)
     setOpened(isSame ? next : undefined)
     const wanted = next === undefined || isSame ? [] : [next]
@@ -126,8 +126,8 @@ function Shown({
   environment: { isPartial },
   isDifferent,
 }: {
-  readonly setting: Setting | undefined
-  readonly environment: Environment
+  readonly setting: ServiceSetting | undefined
+  readonly environment: ServiceEnvironment
   readonly isDifferent: boolean
 }) {
   const { entry, flag, line = '', isShared } = setting ?? {}
@@ -145,7 +145,7 @@ function Shown({
   )
 }
 
-function LongDifference({ from, to }: Readonly<Record<'from' | 'to', Setting | undefined>>) {
+function LongDifference({ from, to }: Readonly<Record<'from' | 'to', ServiceSetting | undefined>>) {
   const difference = useMemo(() => {
     if (!from || !to || Math.max(from.line.length, to.line.length) <= lineLengthMax)
       return undefined

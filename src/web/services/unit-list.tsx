@@ -1,6 +1,10 @@
-/** The units of one service, those in trouble first. */
-import { environmentText, unitArtifactText, unitValuesPhrase } from '../../domain/services/index.js'
-import type { ServiceDetail, ServiceUnit } from '../../domain/queries/index.js'
+/** The replicas of one service, those in trouble first. */
+import {
+  environmentText,
+  replicaArtifactText,
+  replicaValuesPhrase,
+} from '../../domain/services/index.js'
+import type { ServiceDetail, ServiceReplica } from '../../domain/queries/index.js'
 import { SearchField } from '../find/search-field.js'
 import { Empty } from '../parts/answered.js'
 import { Panel } from '../parts/layout.js'
@@ -9,11 +13,11 @@ import { Age } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
 import type { Query } from '../routes.js'
 import { Sentence } from './cell-facts.js'
-import { UnitBadge } from './health.js'
+import { ReplicaBadge } from './health.js'
 import { serviceLink } from './links.js'
 import { Paged } from './paged.js'
 
-export function UnitList({
+export function ReplicaList({
   service: { name, units, unitsTotal, cells },
   query: { unit = '', page },
 }: {
@@ -38,13 +42,13 @@ export function UnitList({
       linkFor={(text) => serviceLink(name, { unit: text })}
     />
   )
-  const version: Column<ServiceUnit> = {
+  const version: Column<ServiceReplica> = {
     title: 'Version',
-    of: (one) => <Sentence of={{ as: 'name', text: unitArtifactText(one, { cells }) }} />,
+    of: (one) => <Sentence of={{ as: 'name', text: replicaArtifactText(one, { cells }) }} />,
   }
   const hasVersions = units.some(({ artifact }) => artifact !== undefined)
   const shownColumns = hasVersions ? columns.toSpliced(-2, 0, version) : columns
-  // A unit that has restarted may be listed twice under one name.
+  // A replica that has restarted may be listed twice under one name.
   const rows = units.map((one, at) => ({ ...one, at }))
   return (
     <Panel title="Replicas" count={unitsTotal} class="service-units" actions={search}>
@@ -68,7 +72,7 @@ export function UnitList({
   )
 }
 
-const columns: readonly Column<ServiceUnit>[] = [
+const columns: readonly Column<ServiceReplica>[] = [
   {
     title: 'Replica',
     of: ({ unit, via }) => (
@@ -87,7 +91,7 @@ const columns: readonly Column<ServiceUnit>[] = [
     title: 'State',
     of: ({ state, why = '' }) => (
       <>
-        <UnitBadge of={state} />
+        <ReplicaBadge of={state} />
         {why !== '' && (
           <p class="quiet">
             “<UserText of={why} />”
@@ -96,6 +100,9 @@ const columns: readonly Column<ServiceUnit>[] = [
       </>
     ),
   },
-  { title: 'Values', of: (unit) => unit.runs && <Sentence of={unitValuesPhrase(unit)} /> },
+  {
+    title: 'Values',
+    of: (replica) => replica.runs && <Sentence of={replicaValuesPhrase(replica)} />,
+  },
   { title: 'Since', of: ({ since }) => since > 0 && <Age ms={since} /> },
 ]

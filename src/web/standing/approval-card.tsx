@@ -205,7 +205,7 @@ const effects = {
   required: 'One click signs, and starts the required stages.',
 } as const
 
-/** Counts the units that have a choice. It stays within one line, so that no button below moves under a finger. */
+/** Counts the replicas that have a choice. It stays within one line, so that no button below moves under a finger. */
 function UseProgress({ changeId }: { readonly changeId: string }) {
   const answer = useAnswer<Adoption>(`/changes/${changeId}/adoption`, useBeat(2000))
   const adoption = answer.kind === 'ready' ? answer.value : undefined

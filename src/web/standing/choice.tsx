@@ -75,7 +75,7 @@ function currentText({ path, content }: EntryView): string {
 
 export function Choice({ choice, current, lasts, choose }: ChoiceProps) {
   const [problem, setProblem] = useState<string | null>(null)
-  // A value that only some units have can still be set for all.
+  // A value that only some replicas have can still be set for all.
   const isCurrent = ({ path, value }: ChosenValue): boolean =>
     current.get(path)?.rollout === undefined &&
     isSameWritten(current.get(path)?.content, { kind: 'value', value })

@@ -10,7 +10,7 @@ import {
 import { isStepOf, stepOf } from '../../domain/flags/index.js'
 import { listedFlagOf, outdatedStepsReason } from '../../domain/flags/words/index.js'
 import type { EntryView, StandingView } from '../../domain/queries/index.js'
-import { send, type Signer, type Submitted } from '../keys/signer.js'
+import { send, type PageSigner, type Submitted } from '../keys/signer.js'
 import { nodeClient } from '../node-client.js'
 import { valueIn } from '../settled.js'
 import { withRequiredStages } from '../values/required-stages.js'
@@ -20,7 +20,7 @@ interface Use {
   readonly request: ProposalRequest
   /** The values that the person saw. The use replaces those or nothing. */
   readonly seen: ReadonlyMap<string, Pick<EntryView, 'modRevision'>>
-  readonly signer: Signer
+  readonly signer: PageSigner
 }
 
 export async function signUse(use: Use): Promise<Submitted> {

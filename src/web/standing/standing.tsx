@@ -15,7 +15,7 @@ import { TemporaryChanges } from './temporary-changes.js'
 /** Each card reads its values again after every change. */
 const cardsMax = 12
 
-export function Standing({ query: { q = '' } }: { readonly query: Query }) {
+export function StandingApprovals({ query: { q = '' } }: { readonly query: Query }) {
   const answer = useStandingList()
   const obstacle = useObstacles()('propose')
   return (

@@ -35,7 +35,7 @@ export function StepButtons({ steps, entry, lasts, choose }: StepProps) {
                 const isFresh =
                   stored?.path === path && stored.modRevision === (entry?.modRevision ?? 0)
                 const value = isFresh ? withShare(stored.value, variant, percent) : undefined
-                // A value that only some units have can still be set for all.
+                // A value that only some replicas have can still be set for all.
                 const isOffered =
                   value !== undefined &&
                   (entry?.rollout !== undefined ||

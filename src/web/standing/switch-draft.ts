@@ -24,7 +24,7 @@ import { valueIn } from '../../domain/differences/index.js'
 import { nodeClient } from '../node-client.js'
 import type { Query } from '../routes.js'
 
-export interface Subject {
+export interface SwitchSubject {
   /** Undefined for the renewal of a switch that has several paths, or forms. */
   readonly path: string | undefined
   readonly current: Json | undefined
@@ -37,7 +37,7 @@ export interface Subject {
   readonly taken: readonly string[]
 }
 
-export async function readSubject({ path: asked, renew }: Query): Promise<Subject> {
+export async function readSubject({ path: asked, renew }: Query): Promise<SwitchSubject> {
   const [all, { groups, people }] = await Promise.all([
     readStandingApprovals(nodeClient),
     readChoosers(nodeClient),
@@ -58,7 +58,7 @@ export async function readSubject({ path: asked, renew }: Query): Promise<Subjec
   }
 }
 
-async function readValue(path: string): Promise<Pick<Subject, 'current' | 'flag'>> {
+async function readValue(path: string): Promise<Pick<SwitchSubject, 'current' | 'flag'>> {
   if (!isPath(path)) throw badInput('This is not a path. One looks like /prod/shop/log_level.')
   if (isSystemPath(path)) throw badInput('A switch never covers people, keys or rules.')
   const content = (await readCurrent(nodeClient, [path])).entries.get(path)?.content
@@ -67,10 +67,10 @@ async function readValue(path: string): Promise<Pick<Subject, 'current' | 'flag'
 }
 
 /** `kill`, `steps` and `variants` are for a flag. `kept` renews the earlier values. */
-export type Kind = 'kill' | 'steps' | 'variants' | 'values' | 'kept'
+export type SwitchKind = 'kill' | 'steps' | 'variants' | 'values' | 'kept'
 
 export interface SwitchDraft {
-  readonly kind: Kind
+  readonly kind: SwitchKind
   readonly steps: string
   readonly values: string
   /** Such as `group:developers` and `person:bob`. */
@@ -84,15 +84,15 @@ export interface SwitchDraft {
   readonly hasStages: boolean
 }
 
-export function kindsOf({ path, flag, earlier }: Subject): readonly Kind[] {
-  const kept: readonly Kind[] = earlier === undefined ? [] : ['kept']
+export function kindsOf({ path, flag, earlier }: SwitchSubject): readonly SwitchKind[] {
+  const kept: readonly SwitchKind[] = earlier === undefined ? [] : ['kept']
   if (path === undefined) return kept
   if (flag === undefined) return [...kept, 'values']
   const hasSteps = meaningOfWord(flag, '1%', '1%').kind === 'value'
   return [...kept, ...(hasSteps ? (['steps'] as const) : []), 'variants', 'kill']
 }
 
-export function draftOf(subject: Subject, isKill: boolean): SwitchDraft {
+export function draftOf(subject: SwitchSubject, isKill: boolean): SwitchDraft {
   const { current, earlier } = subject
   const kinds = kindsOf(subject)
   const kind = isKill && kinds.includes('kill') ? 'kill' : (kinds[0] ?? 'values')
@@ -117,13 +117,13 @@ export function draftOf(subject: Subject, isKill: boolean): SwitchDraft {
 }
 
 /** Returns a free name such as `prod-shop-checkout-kill`. */
-export function nameFor({ path = '', earlier, taken }: Subject, kind: Kind): string {
+export function nameFor({ path = '', earlier, taken }: SwitchSubject, kind: SwitchKind): string {
   if (earlier !== undefined) return earlier.name
   return switchNameOf(`${path}${kind === 'kill' ? '-kill' : ''}`, taken)
 }
 
 /** Throws INPUT_INVALID where `allow` would answer with the name of an option. */
-export function optionsOf(subject: Subject, draft: SwitchDraft): TermOptions {
+export function optionsOf(subject: SwitchSubject, draft: SwitchDraft): TermOptions {
   const { kind, by, until, lasts, hasStages } = draft
   if (by.length === 0) throw badInput('Choose who may use the switch.')
   const perDay = Number(draft.perDay)
@@ -140,7 +140,7 @@ export function optionsOf(subject: Subject, draft: SwitchDraft): TermOptions {
   }
 }
 
-function wordsOf({ flag: stored }: Subject, { kind, steps, values }: SwitchDraft): string {
+function wordsOf({ flag: stored }: SwitchSubject, { kind, steps, values }: SwitchDraft): string {
   if (stored === undefined) {
     if (values.trim() === '') throw badInput('List the values that the switch allows.')
     return values

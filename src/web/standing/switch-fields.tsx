@@ -3,10 +3,16 @@ import { killVariantOf, toggleOf } from '../../domain/flags/index.js'
 import { contentLine } from '../../domain/differences/index.js'
 import { escapeLine } from '../../domain/wording/index.js'
 import { Field } from '../parts/layout.js'
-import { kindsOf, nameFor, type Kind, type Subject, type SwitchDraft } from './switch-draft.js'
+import {
+  kindsOf,
+  nameFor,
+  type SwitchKind,
+  type SwitchSubject,
+  type SwitchDraft,
+} from './switch-draft.js'
 
 interface FieldsProps {
-  readonly subject: Subject
+  readonly subject: SwitchSubject
   readonly draft: SwitchDraft
   readonly change: (draft: SwitchDraft) => void
 }
@@ -78,7 +84,9 @@ export function SwitchFields(props: FieldsProps) {
   )
 }
 
-function kindTexts({ flag: stored }: Subject): Readonly<Record<Kind, readonly [string, string]>> {
+function kindTexts({
+  flag: stored,
+}: SwitchSubject): Readonly<Record<SwitchKind, readonly [string, string]>> {
   const flag = stored?.flag
   const toggle = flag && toggleOf(flag)
   const off = toggle
@@ -98,7 +106,7 @@ function Allowed(props: FieldsProps) {
   const { subject, draft, change } = props
   const { current } = subject
   const [kinds, texts] = [kindsOf(subject), kindTexts(subject)]
-  const choose = (kind: Kind): void => {
+  const choose = (kind: SwitchKind): void => {
     const isSuggested = draft.name === nameFor(subject, draft.kind)
     change({ ...draft, kind, name: isSuggested ? nameFor(subject, kind) : draft.name })
   }

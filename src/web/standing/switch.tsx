@@ -21,7 +21,13 @@ import { useAttempt, useSettled } from '../settled.js'
 import { ComposedProposal } from '../values/composed-proposal.js'
 import { ProposalForm } from '../values/proposal-form.js'
 import { SwitchFields } from './switch-fields.js'
-import { draftOf, optionsOf, readSubject, type Subject, type SwitchDraft } from './switch-draft.js'
+import {
+  draftOf,
+  optionsOf,
+  readSubject,
+  type SwitchSubject,
+  type SwitchDraft,
+} from './switch-draft.js'
 
 export function Switch({ query }: { readonly query: Query }) {
   const { path, renew, remove } = query
@@ -123,7 +129,7 @@ interface Composed {
 }
 
 async function compose(
-  { earlier, taken }: Subject,
+  { earlier, taken }: SwitchSubject,
   name: string,
   options: TermOptions,
 ): Promise<Composed> {
@@ -140,7 +146,13 @@ async function compose(
   return { name, document, remarks }
 }
 
-function SwitchForm({ subject, isKill }: { readonly subject: Subject; readonly isKill: boolean }) {
+function SwitchForm({
+  subject,
+  isKill,
+}: {
+  readonly subject: SwitchSubject
+  readonly isKill: boolean
+}) {
   const { earlier } = subject
   const obstacle = useObstacles()('propose')
   const [draft, setDraft] = useState<SwitchDraft>(() => draftOf(subject, isKill))

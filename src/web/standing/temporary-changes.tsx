@@ -6,7 +6,7 @@ import { keptText } from '../../domain/changes/index.js'
 import type { StandingList, StandingView } from '../../domain/queries/index.js'
 import { readOpened } from '../changes/open-answer.js'
 import { useObstacles } from '../keys/can-sign.js'
-import { useSigner, type Signer } from '../keys/signer.js'
+import { useSigner, type PageSigner } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { withArrows } from '../parts/arrows.js'
 import { Notice, Panel } from '../parts/layout.js'
@@ -86,7 +86,7 @@ interface ExtendProps {
   readonly changeId: string
   readonly forMs: number
   readonly approval: StandingView
-  readonly signer: Signer
+  readonly signer: PageSigner
 }
 
 /** Starts the time again, as another use of the same standing approval. */

@@ -9,14 +9,14 @@ import type { Period } from '../../domain/queries/index.js'
 import { dayText, secondsText } from '../parts/moments.js'
 import { stackedInsetsPx } from '../parts/plot.js'
 import { figure } from '../parts/signal-series.js'
-import { lanes, type Entry } from './entries.js'
+import { lanes, type TimelineEntry } from './entries.js'
 import { placeOf, shareOf, ticksIn } from './range.js'
 import { spikesIn, valueAt } from './samples.js'
 import { titleOf } from './signal-plot.js'
 
 interface ChartProps {
   readonly answer: TimelineAnswer
-  readonly entries: readonly Entry[]
+  readonly entries: readonly TimelineEntry[]
   readonly at: number | undefined
   readonly pick: (at: number) => void
   /** `at` is picked too, if it is given. */
@@ -110,7 +110,11 @@ const isNear = ({ at, nearMs }: Pointed, from: number, to = from): boolean =>
   at >= from - nearMs && at <= to + nearMs
 
 /** A click on a spike means its start, because what changed during it did not cause it. */
-function momentMeant(pointed: Pointed, answer: TimelineAnswer, entries: readonly Entry[]): number {
+function momentMeant(
+  pointed: Pointed,
+  answer: TimelineAnswer,
+  entries: readonly TimelineEntry[],
+): number {
   const series = answer.series.find((_one, i) => String(i) === pointed.row)
   const apart = ({ from, to }: Period): number => Math.max(from - pointed.at, pointed.at - to)
   const [spike] = (series ? spikesIn(series) : [])
@@ -178,7 +182,10 @@ function Marks({
 }: Pick<ChartProps, 'entries'> & { readonly period: Period; readonly apartMs: number }) {
   const spans = entries.filter(({ until }) => until !== undefined)
   const moments = entries.filter(({ until }) => until === undefined)
-  const groups = [...spans.map((span): Group<Entry> => [span]), ...groupClose(moments, apartMs)]
+  const groups = [
+    ...spans.map((span): Group<TimelineEntry> => [span]),
+    ...groupClose(moments, apartMs),
+  ]
   return groups.map((group) => {
     const [{ key, look, at, until }] = group
     const style = placeOf(period, at, until)

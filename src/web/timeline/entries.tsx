@@ -12,7 +12,7 @@ import { FreezeFacts } from './freezes.js'
 
 export const lanes = ['Changes', 'Deploys', 'Freezes', 'Nodes'] as const
 
-export interface Entry {
+export interface TimelineEntry {
   readonly key: string
   readonly lane: (typeof lanes)[number]
   /** The class of its mark. */
@@ -28,7 +28,7 @@ export interface Entry {
 }
 
 /** Newest first. */
-export function entriesOf(answer: TimelineAnswer): readonly Entry[] {
+export function entriesOf(answer: TimelineAnswer): readonly TimelineEntry[] {
   const entries = [
     ...answer.events.map((event) => eventEntry(event)),
     ...answer.freezes.map(freezeEntry),
@@ -38,7 +38,7 @@ export function entriesOf(answer: TimelineAnswer): readonly Entry[] {
   return entries.sort((a, b) => b.at - a.at)
 }
 
-export function eventEntry(event: TimelineEvent, difference = ''): Entry {
+export function eventEntry(event: TimelineEvent, difference = ''): TimelineEntry {
   const { kind, at, index, changeId, title, node, path, pathCount, by, standing } = event
   const look = event.isEnd === true ? 'activation' : kind
   const key = `${index} ${kind} ${changeId}`
@@ -87,7 +87,7 @@ const words: Readonly<Record<TimelineEvent['kind'], string>> = {
   replaced: 'Replaced',
 }
 
-function freezeEntry(freeze: TimelineAnswer['freezes'][number]): Entry {
+function freezeEntry(freeze: TimelineAnswer['freezes'][number]): TimelineEntry {
   const { id, from: at, until, paths } = freeze
   const details = () => (
     <span>
@@ -117,7 +117,7 @@ const symptomWords: Readonly<Record<Failure['symptoms'][number], string>> = {
   'slow-link': 'a slow network',
 }
 
-function failureEntry({ node, from: at, until, symptoms }: Failure, nowMs: number): Entry {
+function failureEntry({ node, from: at, until, symptoms }: Failure, nowMs: number): TimelineEntry {
   const why = symptoms.map((symptom) => symptomWords[symptom]).join(', ')
   const details = () => (
     <span>
@@ -135,7 +135,11 @@ function failureEntry({ node, from: at, until, symptoms }: Failure, nowMs: numbe
   return { key: `${node} ${at}`, lane: 'Nodes', at, until: until ?? nowMs, ...shown }
 }
 
-function startEntry({ node: { id, startedAtMs: at }, from, to }: TimelineAnswer): readonly Entry[] {
+function startEntry({
+  node: { id, startedAtMs: at },
+  from,
+  to,
+}: TimelineAnswer): readonly TimelineEntry[] {
   if (at < from || at > to) return []
   const details = () => <a href={linkTo(['nodes', id])}>{id}</a>
   return [{ key: 'start', lane: 'Nodes', look: 'node', at, what: 'Started', name: id, details }]
@@ -148,8 +152,8 @@ export function EntryList({
   note,
 }: {
   readonly label: string
-  readonly entries: readonly Entry[]
-  readonly note?: (entry: Entry) => string
+  readonly entries: readonly TimelineEntry[]
+  readonly note?: (entry: TimelineEntry) => string
 }) {
   return (
     <ol class="timeline-entries" aria-label={label}>

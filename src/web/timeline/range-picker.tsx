@@ -1,17 +1,17 @@
 import { useState } from 'preact/hooks'
 import type { Period } from '../../domain/queries/index.js'
 import { Field, submitTo } from '../parts/layout.js'
-import { fixed, presets, type Choice } from './range.js'
+import { fixed, presets, type RangeChoice } from './range.js'
 
 /** Parameters of the address. Undefined removes one. */
-export type Edit = Readonly<Record<string, string | number | undefined>>
+export type RangeEdit = Readonly<Record<string, string | number | undefined>>
 
 export function Presets({
   range,
   linkWith,
 }: {
-  readonly range: Choice['range']
-  readonly linkWith: (edit: Edit) => string
+  readonly range: RangeChoice['range']
+  readonly linkWith: (edit: RangeEdit) => string
 }) {
   return (
     <nav class="tabs" aria-label="Range of the timeline">
@@ -34,7 +34,7 @@ export function RangeTools({
   go,
 }: {
   readonly shown: Period & { readonly nowMs: number }
-  readonly go: (edit: Edit) => void
+  readonly go: (edit: RangeEdit) => void
 }) {
   const [isTyping, setTyping] = useState(false)
   const length = to - from
@@ -67,7 +67,13 @@ export function RangeTools({
 const localText = (ms: number): string =>
   new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 16)
 
-function RangeForm({ first, go }: { readonly first: Period; readonly go: (edit: Edit) => void }) {
+function RangeForm({
+  first,
+  go,
+}: {
+  readonly first: Period
+  readonly go: (edit: RangeEdit) => void
+}) {
   const [texts, setTexts] = useState({ from: localText(first.from), to: localText(first.to) })
   const [from, to] = [new Date(texts.from).getTime(), new Date(texts.to).getTime()]
   const input = (end: keyof Period) => (

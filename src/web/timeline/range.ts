@@ -16,7 +16,7 @@ export const presets = [
   { id: '7d', label: '7 d', ms: 7 * day },
 ] as const
 
-export interface Choice {
+export interface RangeChoice {
   /** A period that ends now, or a fixed one. */
   readonly range: (typeof presets)[number] | Period
   /** The moment before which changes are listed. */
@@ -25,7 +25,7 @@ export interface Choice {
 }
 
 /** A part of the address that makes no sense is ignored. */
-export function choiceIn(query: Query): Choice {
+export function choiceIn(query: Query): RangeChoice {
   const [from, to, at] = [query['from'], query['to'], query['at']].map((text = '') =>
     /^\d{1,14}$/.test(text) ? Number(text) : undefined,
   )

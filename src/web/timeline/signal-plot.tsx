@@ -1,4 +1,4 @@
-/** One source of a signal in the timeline. The caption says in words what the plot shows, and what it cannot show. */
+/** One source of a metric in the timeline. The caption says in words what the plot shows, and what it cannot show. */
 import { useMemo } from 'preact/hooks'
 import { maxOf, minOf } from '../../base/lists.js'
 import { escapeLine } from '../../domain/wording/index.js'
@@ -20,7 +20,7 @@ interface LinkProps {
   readonly linkBefore: (at: number) => string
 }
 
-/** More lines would hide the signal. The lanes still have every mark. */
+/** More lines would hide the metric. The lanes still have every mark. */
 const marksMax = 30
 const spikesNamedMax = 3
 
@@ -28,7 +28,7 @@ export function titleOf({ name, source }: TimelineSeries, { series }: TimelineAn
   return series.filter((one) => one.name === name).length > 1 ? `${name}, ${source}` : name
 }
 
-export function SignalPlot({ series, answer, linkBefore }: SeriesProps & LinkProps) {
+export function MetricPlot({ series, answer, linkBefore }: SeriesProps & LinkProps) {
   const plotted = useMemo(() => plottedOf(series, answer), [series, answer])
   const gaps = gapsIn(series, { from: answer.from, to: Math.min(answer.to, answer.nowMs) })
   const isEmpty = series.values.every((value) => value === null)

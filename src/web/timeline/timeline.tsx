@@ -1,4 +1,4 @@
-/** The overview's timeline: signals and everything that happened, over a range that is kept in the address. */
+/** The overview's timeline: metrics and everything that happened, over a range that is kept in the address. */
 import type { ComponentChildren } from 'preact'
 import { useMemo, useRef, useState } from 'preact/hooks'
 import type { TimelineAnswer } from '../../server/api/status-port/index.js'
@@ -11,23 +11,23 @@ import { linkTo, type Query } from '../routes.js'
 import { useLive } from '../store.js'
 import { Before } from './before.js'
 import { Chart } from './chart.js'
-import { entriesOf, EntryList, type Entry } from './entries.js'
-import { Presets, RangeTools, type Edit } from './range-picker.js'
-import { choiceIn, fixed, type Choice } from './range.js'
-import { SignalPlot } from './signal-plot.js'
+import { entriesOf, EntryList, type TimelineEntry } from './entries.js'
+import { Presets, RangeTools, type RangeEdit } from './range-picker.js'
+import { choiceIn, fixed, type RangeChoice } from './range.js'
+import { MetricPlot } from './signal-plot.js'
 
 interface Address {
-  readonly choice: Choice
-  readonly linkWith: (edit: Edit) => string
-  readonly go: (edit: Edit) => void
+  readonly choice: RangeChoice
+  readonly linkWith: (edit: RangeEdit) => string
+  readonly go: (edit: RangeEdit) => void
 }
 
 export function Timeline({ query }: { readonly query: Query }) {
   const choice = choiceIn(query)
   const { answer, version } = useTimeline(choice)
   const box = useRef<HTMLDivElement>(null)
-  const linkWith = (edit: Edit): string => linkTo(['timeline'], { ...query, ...edit })
-  const go = (edit: Edit): void => {
+  const linkWith = (edit: RangeEdit): string => linkTo(['timeline'], { ...query, ...edit })
+  const go = (edit: RangeEdit): void => {
     location.hash = linkWith(edit)
   }
   const close = (): void => {
@@ -52,7 +52,7 @@ export function Timeline({ query }: { readonly query: Query }) {
 }
 
 /** Refreshes on a beat and not with every change, so that a busy cluster costs no more than a quiet one. */
-function useTimeline({ range, signal }: Choice): {
+function useTimeline({ range, signal }: RangeChoice): {
   answer: Answer<TimelineAnswer>
   version: string
 } {
@@ -95,12 +95,12 @@ function Shown({
       >
         {answer.series.map((series, i) => (
           <div key={`${series.name} ${series.source}`} data-row={i}>
-            <SignalPlot {...{ series, answer, linkBefore }} />
+            <MetricPlot {...{ series, answer, linkBefore }} />
           </div>
         ))}
       </Chart>
       {children}
-      <SignalChoice answer={answer} address={address} />
+      <MetricChoice answer={answer} address={address} />
       <div class="timeline-foot">
         <p class="quiet small">
           <Time ms={answer.from} isShort /> to <Time ms={answer.to} isShort />. Click a spike or a
@@ -120,8 +120,8 @@ function Shown({
   )
 }
 
-/** Offers the signals by name if there are several, since not all may fit. */
-function SignalChoice({
+/** Offers the metrics by name if there are several, since not all may fit. */
+function MetricChoice({
   answer: { signals, series },
   address: { choice, go },
 }: {
@@ -156,7 +156,10 @@ function Events({
   answer: { events, isComplete, from },
   entries,
   go,
-}: Pick<Address, 'go'> & { readonly answer: TimelineAnswer; readonly entries: readonly Entry[] }) {
+}: Pick<Address, 'go'> & {
+  readonly answer: TimelineAnswer
+  readonly entries: readonly TimelineEntry[]
+}) {
   const [isOpen, setOpen] = useState(false)
   const oldest = events.at(-1)?.at
   return (

@@ -15,14 +15,14 @@ import { readReport } from '../../domain/risk/index.js'
 import type { PreviewAnswer } from '../../server/api/status-port/index.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { preview } from '../keys/preview.js'
-import type { Signer } from '../keys/signer.js'
+import type { PageSigner } from '../keys/signer.js'
 import { valueIn } from '../settled.js'
 import { withRequiredStages } from './required-stages.js'
 
 type Request = ProposalRequest & Pick<ChangeRequest, 'changeId'> & { readonly title: string }
 
 interface Composing {
-  readonly signer: Signer
+  readonly signer: PageSigner
   /** For a revision: the change as it is now. */
   readonly replaced: OpenedChange | undefined
   readonly isOrdinary: boolean
@@ -33,7 +33,7 @@ interface Composing {
   readonly client: ClusterReads
 }
 
-export interface Covered {
+export interface CoveredDraft {
   readonly proposal: Proposal
   readonly answer: PreviewAnswer
   readonly use: NamedStanding | undefined
@@ -41,7 +41,10 @@ export interface Covered {
   readonly remarks: readonly string[]
 }
 
-export async function composeCovered(request: Request, composing: Composing): Promise<Covered> {
+export async function composeCovered(
+  request: Request,
+  composing: Composing,
+): Promise<CoveredDraft> {
   const { signer, replaced, isOrdinary, client } = composing
   const mayBeChoice = !isOrdinary && replaced === undefined
   const { uses, misses } = mayBeChoice
@@ -62,9 +65,9 @@ export async function composeCovered(request: Request, composing: Composing): Pr
 async function previewed(
   request: Request,
   composing: Composing,
-): Promise<Pick<Covered, 'proposal' | 'answer'>> {
+): Promise<Pick<CoveredDraft, 'proposal' | 'answer'>> {
   const { isExtension, mayRepeat } = composing
-  const attempt = async (asked: Request): Promise<Pick<Covered, 'proposal' | 'answer'>> => {
+  const attempt = async (asked: Request): Promise<Pick<CoveredDraft, 'proposal' | 'answer'>> => {
     const proposal = await composed(asked, composing)
     if (!mayRepeat && proposal.diff.every(({ before, after }) => isSameWritten(before, after))) {
       throw new CountersignError(

@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact'
 import { titleOf } from '../../client/api/in-browser.js'
 import type { Json } from '../../core/signing/index.js'
 import { newEdit } from './edits.js'
-import type { Series } from './preview.js'
+import type { PreviewSeries } from './preview.js'
 import { ProposalForm } from './proposal-form.js'
 
 export interface ComposedWrite {
@@ -22,7 +22,7 @@ export function ComposedProposal({
   readonly write: ComposedWrite
   /** It is cut if it is too long. */
   readonly title: string
-  readonly series?: Series | undefined
+  readonly series?: PreviewSeries | undefined
   readonly children: ComponentChildren
 }) {
   const edit = { ...newEdit(place.path), ...place, isNew: false, text: JSON.stringify(value) }

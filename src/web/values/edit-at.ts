@@ -4,9 +4,9 @@ import { readCurrent } from '../../client/api/in-browser.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import { nodeClient } from '../node-client.js'
 import type { Query } from '../routes.js'
-import { editOf, newEdit, putOf, withPresentReaders, type Edit } from './edits.js'
+import { editOf, newEdit, putOf, withPresentReaders, type ValueEdit } from './edits.js'
 
-export async function editAt(path: string, query: Query = {}): Promise<Edit> {
+export async function editAt(path: string, query: Query = {}): Promise<ValueEdit> {
   return editOfEntry(path, (await readCurrent(nodeClient, [path])).entries.get(path), query)
 }
 
@@ -15,7 +15,7 @@ export async function editOfEntry(
   path: string,
   entry: EntryView | undefined,
   { from, json, delete: isDeletion }: Query = {},
-): Promise<Edit> {
+): Promise<ValueEdit> {
   const content = from === undefined ? entry?.content : await contentAt(path, Number(from))
   const edit =
     content === undefined ? { ...newEdit(path), isNew: false } : editOf(putOf(path, content))

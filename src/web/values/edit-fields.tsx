@@ -2,7 +2,7 @@ import { escapeLine } from '../../domain/wording/index.js'
 import { flagValueOf, isSoundFlag, type FlagDraft } from '../flags/flag-draft.js'
 import { FlagFields } from '../flags/flag-fields.js'
 import { Field, Notice } from '../parts/layout.js'
-import { inForm, isPlain, lostText, type Edit, type EditForm, type Problems } from './edits.js'
+import { inForm, isPlain, lostText, type ValueEdit, type EditForm, type Problems } from './edits.js'
 import { PathField } from './path-field.js'
 
 const forms: readonly (readonly [form: EditForm, name: string])[] = [
@@ -16,9 +16,9 @@ const forms: readonly (readonly [form: EditForm, name: string])[] = [
 const rowsMax = 20
 
 interface EditProps {
-  readonly edit: Edit
+  readonly edit: ValueEdit
   readonly problems: Problems
-  readonly change: (edit: Edit) => void
+  readonly change: (edit: ValueEdit) => void
 }
 
 /** `remove` is undefined for the only path of a proposal. */

@@ -26,7 +26,7 @@ import { readServiceRecords } from '../../client/changes/index.js'
 /** `kept` reuses the sealed value of an earlier change unchanged, since the page cannot decrypt it. */
 export type EditForm = 'json' | 'text' | 'secret' | 'kept' | 'delete'
 
-export interface Edit {
+export interface ValueEdit {
   /** A unique key for the row. */
   readonly number: number
   readonly path: string
@@ -56,12 +56,12 @@ export interface Edit {
 
 let edits = 0
 
-export function newEdit(path: string): Edit {
+export function newEdit(path: string): ValueEdit {
   const empty = { text: '', secret: '', services: '', isDetached: false }
   return { ...empty, number: ++edits, path, isNew: true, form: 'json' }
 }
 
-export function editOf(op: ProposedOp): Edit {
+export function editOf(op: ProposedOp): ValueEdit {
   const edit = { ...newEdit(op.path), isNew: false }
   if ('value' in op) {
     const { form, text } = typedAs(op.value)
@@ -89,13 +89,13 @@ export function putOf(path: string, content: EntryContent): ProposedOp {
 const isPlainText = (text: string): boolean =>
   text.split('\n').every((line) => escapeLine(line) === line)
 
-function typedAs(value: Json): Pick<Edit, 'form' | 'text'> {
+function typedAs(value: Json): Pick<ValueEdit, 'form' | 'text'> {
   if (typeof value === 'string' && isPlainText(value)) return { form: 'text', text: value }
   return { form: 'json', text: JSON.stringify(value, null, 2) }
 }
 
 /** Switches the input form. The text is converted between JSON and plain text where the meaning stays the same. */
-export function inForm(edit: Edit, form: EditForm): Edit {
+export function inForm(edit: ValueEdit, form: EditForm): ValueEdit {
   const { text } = edit
   const read = readTypedJson(text)
   if (
@@ -112,28 +112,28 @@ export function inForm(edit: Edit, form: EditForm): Edit {
 }
 
 /** Moves what was typed as a plain value into the field for a secret. */
-export function asSecret(edit: Edit): Edit {
+export function asSecret(edit: ValueEdit): ValueEdit {
   const { text } = inForm(edit, 'text')
   const isTyped = edit.form === 'json' && text === edit.text
   const emptied = { ...edit, text: '', flag: undefined }
   return { ...emptied, form: 'secret', secret: text, ...(isTyped && { typedSecret: text }) }
 }
 
-const servicesOf = ({ services }: Edit): readonly string[] => [
+const servicesOf = ({ services }: ValueEdit): readonly string[] => [
   ...new Set(services.match(/[^\s,]+/g)),
 ]
 
 /** Readers may have come and gone since the secret that this edit replaces was sealed. */
-export async function withPresentReaders(edit: Edit): Promise<Edit> {
+export async function withPresentReaders(edit: ValueEdit): Promise<ValueEdit> {
   const { kept, added } = await readChoice(edit.path, servicesOf(edit))
   return { ...edit, services: [...kept, ...added].join(', ') }
 }
 
-export const isPlain = ({ form }: Edit): boolean => form === 'json' || form === 'text'
+export const isPlain = ({ form }: ValueEdit): boolean => form === 'json' || form === 'text'
 
 /** Reports whether nothing was typed or chosen since the edit began as `first`. */
-export function isUntouched(edit: Edit, first: Edit): boolean {
-  const choicesOf = ({ form, text, flag, secret, services }: Edit): string =>
+export function isUntouched(edit: ValueEdit, first: ValueEdit): boolean {
+  const choicesOf = ({ form, text, flag, secret, services }: ValueEdit): string =>
     JSON.stringify([form, text, flag, secret, services])
   return choicesOf(edit) === choicesOf(first)
 }
@@ -146,7 +146,7 @@ export interface Problems {
 }
 
 /** Validates an edit as far as possible without the cluster. */
-export function problemsOf(edit: Edit, all: readonly Edit[]): Problems {
+export function problemsOf(edit: ValueEdit, all: readonly ValueEdit[]): Problems {
   const { path, form, text } = edit
   if (!isPath(path)) {
     return {
@@ -165,7 +165,7 @@ export function problemsOf(edit: Edit, all: readonly Edit[]): Problems {
 
 /** Converts a valid edit to an op. A secret is encrypted here, before anything is sent. */
 export async function opOf(
-  edit: Edit,
+  edit: ValueEdit,
   documents: Parameters<typeof recipientsOf>[0],
 ): Promise<ProposedOp> {
   const { path, form, text, sealed, isDetached } = edit
@@ -198,7 +198,7 @@ async function secretOf({
   secret,
   typedSecret,
   type: known,
-}: Edit): Promise<Json | Uint8Array> {
+}: ValueEdit): Promise<Json | Uint8Array> {
   const type =
     known ?? secretTypeOf((await readCurrent(nodeClient, [path])).entries.get(path)?.content)
   const read = readTypedJson(secret)

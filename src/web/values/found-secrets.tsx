@@ -1,6 +1,6 @@
 /** What an author can do about values that the page has refused to send in plain text. */
 import { isSystemPath } from '../../core/approval/index.js'
-import type { Edit } from './edits.js'
+import type { ValueEdit } from './edits.js'
 
 export function FoundSecrets({
   paths,
@@ -9,8 +9,8 @@ export function FoundSecrets({
   mark,
 }: {
   readonly paths: readonly string[]
-  readonly edits: readonly Edit[]
-  readonly seal: (edit: Edit) => void
+  readonly edits: readonly ValueEdit[]
+  readonly seal: (edit: ValueEdit) => void
   readonly mark: (path: string) => void
 }) {
   return (

@@ -4,7 +4,7 @@ import { definedFields } from '../../base/defined-fields.js'
 import type { ProposalRequest } from '../../client/api/in-browser.js'
 import { Notice } from '../parts/layout.js'
 import { currentFeatureLevel } from '../store.js'
-import type { Edit } from './edits.js'
+import type { ValueEdit } from './edits.js'
 
 export type OldSecret = 'retired' | 'dead' | 'valid'
 
@@ -43,7 +43,7 @@ const answers: Readonly<Record<OldSecret, Answer>> = {
   },
 }
 
-export const replacesValue = ({ form, seenRevision = 0 }: Edit): boolean =>
+export const replacesValue = ({ form, seenRevision = 0 }: ValueEdit): boolean =>
   form === 'secret' && seenRevision > 0
 
 interface Answered {

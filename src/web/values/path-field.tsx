@@ -7,7 +7,7 @@ import { Field } from '../parts/layout.js'
 import { routeWith } from '../routes.js'
 import { useSettled } from '../settled.js'
 import { editAt } from './edit-at.js'
-import { isUntouched, newEdit, type Edit } from './edits.js'
+import { isUntouched, newEdit, type ValueEdit } from './edits.js'
 
 const offeredMax = 200
 
@@ -16,9 +16,9 @@ export function PathField({
   problem,
   change,
 }: {
-  readonly edit: Edit
+  readonly edit: ValueEdit
   readonly problem: string | undefined
-  readonly change: (edit: Edit) => void
+  readonly change: (edit: ValueEdit) => void
 }) {
   const { path, number } = edit
   const prefix = path.replace(/[^/]*$/, '')
@@ -28,7 +28,7 @@ export function PathField({
   )
   const { folders = [], values = [] } = listing.kind === 'ready' ? listing.value : {}
   // What the user has typed or chosen is never replaced.
-  const offered = useRef<Edit | undefined>(undefined)
+  const offered = useRef<ValueEdit | undefined>(undefined)
   const isOffer = isUntouched(edit, offered.current ?? newEdit(path))
   const found = useSettled(async () => (isPath(path) ? editAt(path) : undefined), path)
   useEffect(() => {

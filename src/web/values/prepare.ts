@@ -22,16 +22,16 @@ import type { PreviewAnswer } from '../../server/api/status-port/index.js'
 import { delivered, verifyDiff } from '../changes/old-values.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { checkTexts } from '../changes/secret-texts.js'
-import type { Signer } from '../keys/signer.js'
-import { composeCovered, type Covered } from './compose-covered.js'
-import { opOf, type Edit } from './edits.js'
+import type { PageSigner } from '../keys/signer.js'
+import { composeCovered, type CoveredDraft } from './compose-covered.js'
+import { opOf, type ValueEdit } from './edits.js'
 import type { OldSecret } from './old-secret.js'
 import { nodeClient } from '../node-client.js'
 import { valueIn } from '../settled.js'
 import { stillCurrent } from './revising.js'
 
-export interface Draft {
-  readonly edits: readonly Edit[]
+export interface ChangeDraft {
+  readonly edits: readonly ValueEdit[]
   readonly title: string
   readonly reason: string
   readonly ticket: string
@@ -44,7 +44,7 @@ export interface Draft {
   readonly oldSecret?: OldSecret
 }
 
-export interface Prepared extends Proposal, Pick<Covered, 'use'> {
+export interface PreparedProposal extends Proposal, Pick<CoveredDraft, 'use'> {
   readonly answer: PreviewAnswer
   /** Warnings about paths that others have written since the form was opened. */
   readonly warnings: readonly string[]
@@ -57,7 +57,7 @@ export interface Prepared extends Proposal, Pick<Covered, 'use'> {
 }
 
 interface Circumstances {
-  readonly signer: Signer
+  readonly signer: PageSigner
   /** The open change that the form revises, if any. */
   readonly revises: OpenedChange | undefined
   /** The change with whose values the form began, if any. */
@@ -72,10 +72,10 @@ interface Circumstances {
 
 /** `fixed` holds the fields that the form cannot edit, such as the stages of a copied change. */
 export async function prepare(
-  draft: Draft,
+  draft: ChangeDraft,
   fixed: ChangeRequest,
   { signer, revises, copies, rewrites, notes, openedAt }: Circumstances,
-): Promise<Prepared> {
+): Promise<PreparedProposal> {
   const failure = checkTexts({
     ...(draft.title !== fixed.title && { title: draft.title }),
     ...(withoutFalseAlarms(draft.reason) !== fixed.reason && {

@@ -14,7 +14,7 @@ import { isBesideLine, RiskSummary } from '../changes/risk.js'
 import { useSignatoryText } from '../changes/signatory.js'
 import type { Failure } from '../http.js'
 import { isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
-import { send, type Signer } from '../keys/signer.js'
+import { send, type PageSigner } from '../keys/signer.js'
 import { Advice } from '../parts/advice.js'
 import { FailureNote } from '../parts/answered.js'
 import { Notice, Panel } from '../parts/layout.js'
@@ -24,11 +24,11 @@ import { UserProse, UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
 import { settle, valueIn } from '../settled.js'
-import type { Prepared } from './prepare.js'
+import type { PreparedProposal } from './prepare.js'
 import { ApprovalsRestart, SinceReplaced } from './revising.js'
 
 /** For a view that proposes several changes, one after the other. */
-export interface Series {
+export interface PreviewSeries {
   /** Called in place of opening the change. */
   readonly proposed?: ((changeId: string) => void) | undefined
   /** Returns what to show in place of a refusal that another step can lift. */
@@ -36,23 +36,24 @@ export interface Series {
 }
 
 interface PreviewsProps {
-  readonly series: Series | undefined
+  readonly series: PreviewSeries | undefined
   /** The changes that one click signs, in this order. */
-  readonly all: readonly Prepared[]
+  readonly all: readonly PreparedProposal[]
   /** True if the form has proposed other changes already. */
   readonly isContinued: boolean
-  readonly signer: Signer
+  readonly signer: PageSigner
   /** Called with true on the click, and with false if something was not proposed. */
   readonly signing: (isSigning: boolean) => void
   /** Called when the cluster has accepted a proposal, with those that are still to be sent. */
-  readonly sent: (accepted: Prepared, rest: readonly Prepared[]) => void
+  readonly sent: (accepted: PreparedProposal, rest: readonly PreparedProposal[]) => void
   /** Previews it again without its standing approval. */
   readonly askOrdinary: () => void
 }
 
-type PreviewProps = PreviewsProps & { readonly prepared: Prepared }
+type PreviewProps = PreviewsProps & { readonly prepared: PreparedProposal }
 
-export const isAccepted = ({ answer }: Prepared): boolean => answer.result.kind === 'accepted'
+export const isAccepted = ({ answer }: PreparedProposal): boolean =>
+  answer.result.kind === 'accepted'
 
 export function Previews(props: PreviewsProps) {
   const { all } = props
@@ -140,7 +141,7 @@ function Terms({
   prepared,
   report,
 }: {
-  readonly prepared: Prepared
+  readonly prepared: PreparedProposal
   readonly report: RiskReport | null
 }) {
   const { rules, explanation, wayBack: rollback } = prepared.answer

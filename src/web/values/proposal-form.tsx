@@ -19,30 +19,30 @@ import { falseAlarmsIn, withFalseAlarms, withoutFalseAlarms } from '../../domain
 import type { OpenedChange } from '../changes/open-answer.js'
 import type { Settled } from '../http.js'
 import { CannotSign, useObstacles } from '../keys/can-sign.js'
-import { useSigner, type Signer } from '../keys/signer.js'
+import { useSigner, type PageSigner } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Field, Notice, submitTo } from '../parts/layout.js'
 import { TitleLink } from '../parts/user-text.js'
 import { ViewRevision } from '../view-revision.js'
 import { EditFields } from './edit-fields.js'
-import { asSecret, newEdit, problemsOf, type Edit } from './edits.js'
+import { asSecret, newEdit, problemsOf, type ValueEdit } from './edits.js'
 import { EndField, endProblem } from './end-field.js'
 import { FoundSecrets } from './found-secrets.js'
 import { OldSecretField, replacesValue, withRotation } from './old-secret.js'
 import { settle } from '../settled.js'
-import { prepare, type Draft, type Prepared } from './prepare.js'
-import { isAccepted, Previews, type Series } from './preview.js'
+import { prepare, type ChangeDraft, type PreparedProposal } from './prepare.js'
+import { isAccepted, Previews, type PreviewSeries } from './preview.js'
 import { TicketField, useTicketNeed, type TicketNeed } from './ticket-field.js'
 import { useDraft, useDraftOwners, type Typed } from './use-draft.js'
 
 interface Previewed {
   readonly typed: Typed
-  readonly signer: Signer
-  readonly outcome: Settled<readonly Prepared[]>
+  readonly signer: PageSigner
+  readonly outcome: Settled<readonly PreparedProposal[]>
 }
 
-export interface Fields {
-  readonly draft: Draft
+export interface ProposalFields {
+  readonly draft: ChangeDraft
   readonly change: (more: Typed) => void
   /** Problems are shown only after the user has asked for a preview. */
   readonly isChecked: boolean
@@ -50,15 +50,15 @@ export interface Fields {
 
 /** Takes the place of the list of paths. */
 interface EditTable {
-  readonly render: (fields: Fields) => ComponentChildren
+  readonly render: (fields: ProposalFields) => ComponentChildren
   /** Returns the edits of each change. */
-  readonly split: (edits: readonly Edit[]) => readonly (readonly Edit[])[]
+  readonly split: (edits: readonly ValueEdit[]) => readonly (readonly ValueEdit[])[]
 }
 
 interface Props {
   /** The request without `edits`. */
   readonly fixed: ChangeRequest
-  readonly edits: readonly Edit[]
+  readonly edits: readonly ValueEdit[]
   /** Hides the fields of `edits`. The preview still shows them. */
   readonly isFixed?: boolean
   /** True if exactly the paths of `edits` must lose their values, and nothing may bring those back. */
@@ -74,7 +74,7 @@ interface Props {
   readonly revises?: OpenedChange | undefined
   readonly copies?: OpenedChange | undefined
   readonly rewrites?: ClusterReads | undefined
-  readonly series?: Series | undefined
+  readonly series?: PreviewSeries | undefined
   /** A placeholder for the preview. */
   readonly outlook?: ComponentChildren
   /** An introduction. */
@@ -98,7 +98,7 @@ function Form(props: Props & { readonly owners: readonly string[] }) {
   const openedAt = useContext(ViewRevision)
   const { title = '', reason = '', ticket = '', lasts = '', activate } = fixed
   const isEmergency = fixed.emergency === true
-  const draftOf = (typed: Typed): Draft => ({
+  const draftOf = (typed: Typed): ChangeDraft => ({
     edits,
     title,
     reason,
@@ -134,18 +134,21 @@ function Form(props: Props & { readonly owners: readonly string[] }) {
   }, [refusals])
 
   const change = (more: Typed): Typed => kept.change({ isOrdinary: false, ...more })
-  const isRotation = (some: readonly Edit[]): boolean =>
+  const isRotation = (some: readonly ValueEdit[]): boolean =>
     isKnownRotation ||
     (!isForGood && some.some(replacesValue)) ||
     [...fixed.ops, ...some].some(({ path }) => rotatedPaths.includes(path))
   const split = table?.split ?? ((all) => [all])
-  const defaultTitleOf = (some: readonly Edit[]): string =>
+  const defaultTitleOf = (some: readonly ValueEdit[]): string =>
     isFixed || isRollback ? '' : titleOfDraft(fixed, some)
   const defaultTitle = split(draft.edits).map(defaultTitleOf).join('; ')
   // A rollback, and what undoes one, has no rollback of its own.
   const isSettled = isRollback || isForGood || (isFixed && fixed.rollback?.plan === 'none')
-  const prepareAll = async (asked: Draft, by: Signer): Promise<readonly Prepared[]> => {
-    const all: Prepared[] = []
+  const prepareAll = async (
+    asked: ChangeDraft,
+    by: PageSigner,
+  ): Promise<readonly PreparedProposal[]> => {
+    const all: PreparedProposal[] = []
     for (const some of split(asked.edits)) {
       const generated = asked.title.trim() === '' && { title: defaultTitleOf(some) }
       const part = { ...withOnly(asked, some), ...generated }
@@ -181,7 +184,11 @@ function Form(props: Props & { readonly owners: readonly string[] }) {
     setAsking(false)
   }
   // What is proposed leaves the draft at once, so that a failure of the next change cannot have it proposed twice.
-  const sent = (by: Signer, { message }: Prepared, rest: readonly Prepared[]): void => {
+  const sent = (
+    by: PageSigner,
+    { message }: PreparedProposal,
+    rest: readonly PreparedProposal[],
+  ): void => {
     if (rest.length === 0) return kept.forget()
     const left = new Set(rest.flatMap(({ diff }) => diff.map(({ path }) => path)))
     const typed = change({ edits: draft.edits.filter(({ path }) => left.has(path)) })
@@ -189,7 +196,7 @@ function Form(props: Props & { readonly owners: readonly string[] }) {
     setProposed((before) => [...before, message.body])
   }
   // No single change is the result of several, so the form stays and lists them.
-  const listing = (last: readonly Prepared[]): Series => ({
+  const listing = (last: readonly PreparedProposal[]): PreviewSeries => ({
     proposed() {
       setProposed([...proposed, ...last.map(({ message }) => message.body)])
       kept.startOver()
@@ -313,7 +320,7 @@ function Proposed({ bodies }: { readonly bodies: readonly ProposeBody[] }) {
   )
 }
 
-function titleOfDraft({ ops }: ChangeRequest, edits: readonly Edit[]): string {
+function titleOfDraft({ ops }: ChangeRequest, edits: readonly ValueEdit[]): string {
   if (!edits.every(({ path }) => isPath(path))) return ''
   const [only, other] = edits
   if (only && !other && ops.length === 0 && replacesValue(only))
@@ -325,15 +332,15 @@ function titleOfDraft({ ops }: ChangeRequest, edits: readonly Edit[]): string {
 }
 
 /** The reason of one change must not name the paths of another, which its readers may not know. */
-function withOnly(draft: Draft, edits: readonly Edit[]): Draft {
+function withOnly(draft: ChangeDraft, edits: readonly ValueEdit[]): ChangeDraft {
   if (edits.length === draft.edits.length) return draft
   const marked = falseAlarmsIn(draft.reason)
   const own = edits.map(({ path }) => path).filter((path) => marked.has(path))
   return { ...draft, edits, reason: withFalseAlarms(withoutFalseAlarms(draft.reason), own) ?? '' }
 }
 
-function isSound({ edits, title, ticket, lasts }: Draft, defaultTitle: string): boolean {
-  const isFine = (edit: Edit): boolean => Object.keys(problemsOf(edit, edits)).length === 0
+function isSound({ edits, title, ticket, lasts }: ChangeDraft, defaultTitle: string): boolean {
+  const isFine = (edit: ValueEdit): boolean => Object.keys(problemsOf(edit, edits)).length === 0
   const isLink = ticket.trim() === '' || isTicket(ticket.trim())
   const problem = titleProblem(title, defaultTitle) ?? endProblem(lasts)
   return edits.every(isFine) && isLink && problem === null
@@ -350,7 +357,7 @@ function Edits({
   change,
   isChecked,
   arePathsFixed,
-}: Fields & { readonly arePathsFixed: boolean }) {
+}: ProposalFields & { readonly arePathsFixed: boolean }) {
   const folder = edits.at(-1)?.path.replace(/[^/]*$/, '') ?? '/'
   return (
     <>
@@ -391,7 +398,7 @@ function Explanation({
   canEnd,
   ticketNeed,
   defaultTitle,
-}: Fields & { readonly ticketNeed: TicketNeed; readonly defaultTitle: string } & Readonly<
+}: ProposalFields & { readonly ticketNeed: TicketNeed; readonly defaultTitle: string } & Readonly<
     Record<'hasOptions' | 'mayHurry' | 'canEnd', boolean>
   >) {
   const { title, reason, isEmergency, isManual } = draft

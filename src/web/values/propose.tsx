@@ -18,7 +18,7 @@ import { TitleLink } from '../parts/user-text.js'
 import type { Query } from '../routes.js'
 import { useLive } from '../store.js'
 import { editAt } from './edit-at.js'
-import { editOf, newEdit, type Edit } from './edits.js'
+import { editOf, newEdit, type ValueEdit } from './edits.js'
 import { nodeClient } from '../node-client.js'
 import { useSettled, valueIn } from '../settled.js'
 import { replacesValue } from './old-secret.js'
@@ -28,7 +28,7 @@ import { refuseClosed } from './revising.js'
 
 interface Start {
   readonly fixed: ProposalRequest
-  readonly edits: readonly Edit[]
+  readonly edits: readonly ValueEdit[]
   /** The change that is copied or revised. */
   readonly earlier?: OpenedChange
 }

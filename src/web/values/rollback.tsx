@@ -16,8 +16,8 @@ import { useSignatory, useSignatoryText } from '../changes/signatory.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { useAnswer, type Failure } from '../http.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
-import type { Obstacle } from '../keys/obstacles.js'
-import { useSigner, type Signer } from '../keys/signer.js'
+import type { SigningObstacle } from '../keys/obstacles.js'
+import { useSigner, type PageSigner } from '../keys/signer.js'
 import { Answered, FailureNote } from '../parts/answered.js'
 import { ChangeLinks } from '../parts/change-link.js'
 import { Field, Notice, PageHeader, Panel, submitTo } from '../parts/layout.js'
@@ -73,7 +73,7 @@ function Ways({
   isProposed,
 }: {
   readonly shown: OpenedChange
-  readonly signer: Signer | null
+  readonly signer: PageSigner | null
   /** True if the user has chosen a new change although the pre-approved rollback is still open. */
   readonly isProposed: boolean
 }) {
@@ -131,7 +131,7 @@ function ByGrant({
   rollback,
 }: {
   readonly shown: OpenedChange
-  readonly signer: Signer | null
+  readonly signer: PageSigner | null
   readonly rollback: RollbackView
 }) {
   const { stays, until, people, asked } = rollback
@@ -187,8 +187,8 @@ function Ask({
   obstacle,
 }: {
   readonly shown: OpenedChange
-  readonly signer: Signer
-  readonly obstacle: Obstacle | null
+  readonly signer: PageSigner
+  readonly obstacle: SigningObstacle | null
 }) {
   const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
   const [comment, setComment] = useState('')

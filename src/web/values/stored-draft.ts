@@ -3,29 +3,29 @@ import { definedFields } from '../../base/defined-fields.js'
 import { readTypedJson } from '../../client/api/in-browser.js'
 import type { Json } from '../../core/signing/index.js'
 import { proseHoldsSecret } from '../../domain/risk/index.js'
-import { isPlain, isUntouched, newEdit, type Edit } from './edits.js'
-import type { Draft } from './prepare.js'
+import { isPlain, isUntouched, newEdit, type ValueEdit } from './edits.js'
+import type { ChangeDraft } from './prepare.js'
 
 /** The fields are listed, so that a new one is not stored unless somebody decides so. */
-type StoredEdit = Pick<Edit, 'path' | 'isNew' | 'form' | 'services' | 'isDetached' | 'type'> &
-  Partial<Pick<Edit, 'text' | 'flag' | 'isLost' | 'seenRevision'>>
+type StoredEdit = Pick<ValueEdit, 'path' | 'isNew' | 'form' | 'services' | 'isDetached' | 'type'> &
+  Partial<Pick<ValueEdit, 'text' | 'flag' | 'isLost' | 'seenRevision'>>
 
 /** A path stands for an edit that is still as the form began it. */
-export type StoredDraft = Partial<Omit<Draft, 'edits'>> & {
+export type StoredDraft = Partial<Omit<ChangeDraft, 'edits'>> & {
   readonly edits?: readonly (StoredEdit | string)[]
 }
 
 type Detector = (path: string, value: Json) => boolean
 
 /** Not even memory keeps a secret once its form is gone. */
-export function withoutSealed(typed: Partial<Draft>): Partial<Draft> {
+export function withoutSealed(typed: Partial<ChangeDraft>): Partial<ChangeDraft> {
   const edits = typed.edits?.map((edit) => ({ ...edit, secret: '', typedSecret: '' }))
   return { ...typed, ...(edits && { edits }) }
 }
 
 export function storable(
-  { edits, ...fields }: Partial<Draft>,
-  first: readonly Edit[],
+  { edits, ...fields }: Partial<ChangeDraft>,
+  first: readonly ValueEdit[],
   addsSecret: Detector,
 ): StoredDraft {
   const harmless = Object.entries(fields).filter(
@@ -39,7 +39,7 @@ export function storable(
   return { ...Object.fromEntries(harmless), ...(stored && { edits: stored }) }
 }
 
-function storableEdit(edit: Edit, addsSecret: Detector): StoredEdit {
+function storableEdit(edit: ValueEdit, addsSecret: Detector): StoredEdit {
   const { path, isNew, form, services, isDetached, type, seenRevision, text, flag } = edit
   const place = { path, isNew, form, services, isDetached, type }
   const seen = seenRevision === undefined ? place : { ...place, seenRevision }
@@ -49,7 +49,10 @@ function storableEdit(edit: Edit, addsSecret: Detector): StoredEdit {
 }
 
 /** A value that has services was sealed, or was about to be. */
-function mayBeSecret({ path, form, text, flag, services }: Edit, addsSecret: Detector): boolean {
+function mayBeSecret(
+  { path, form, text, flag, services }: ValueEdit,
+  addsSecret: Detector,
+): boolean {
   const read = readTypedJson(text)
   const value = form === 'json' && read.kind === 'ok' ? read.value : text
   const texts = [text, JSON.stringify(flag ?? '')]
@@ -58,8 +61,8 @@ function mayBeSecret({ path, form, text, flag, services }: Edit, addsSecret: Det
 
 export function restored(
   { edits, ...fields }: StoredDraft,
-  first: readonly Edit[],
-): Partial<Draft> {
+  first: readonly ValueEdit[],
+): Partial<ChangeDraft> {
   const all = edits?.flatMap((stored) => {
     if (typeof stored === 'string') return first.filter(({ path }) => path === stored)
     const { loggedText, sealed } = first.find(({ path }) => path === stored.path) ?? {}

@@ -14,7 +14,7 @@ import { escapeLine, plainWords } from '../../domain/wording/index.js'
 import { Field } from '../parts/layout.js'
 import { nodeClient } from '../node-client.js'
 import { useSettled } from '../settled.js'
-import type { Draft } from './prepare.js'
+import type { ChangeDraft } from './prepare.js'
 
 export interface TicketNeed {
   readonly isRequired: boolean
@@ -23,7 +23,7 @@ export interface TicketNeed {
 }
 
 /** The policies may be unreadable or out of date, so this only advises. The preview says what the nodes require. */
-export function useTicketNeed(draft: Draft, fixed: ProposalRequest): TicketNeed {
+export function useTicketNeed(draft: ChangeDraft, fixed: ProposalRequest): TicketNeed {
   const policies = useSettled(() => readPolicies(nodeClient), '')
   const paths = [...fixed.ops, ...draft.edits].map(({ path }) => path).filter(isPath)
   const ordinary = kindOfPath(paths[0] ?? '/') ?? 'config'

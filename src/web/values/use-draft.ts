@@ -8,7 +8,7 @@ import { useLogin } from '../login/login.js'
 import { nodeClient } from '../node-client.js'
 import { useSettled } from '../settled.js'
 import { useHidings, useLive } from '../store.js'
-import type { Edit } from './edits.js'
+import type { ValueEdit } from './edits.js'
 import {
   forgetDraft,
   rememberDraft,
@@ -16,11 +16,11 @@ import {
   storedDraft,
   storeDraft,
 } from './kept-drafts.js'
-import type { Draft } from './prepare.js'
+import type { ChangeDraft } from './prepare.js'
 import { restored, storable, withoutSealed, type StoredDraft } from './stored-draft.js'
 
 /** Only the fields that the person has touched. The others follow what the form begins with. */
-export type Typed = Partial<Draft>
+export type Typed = Partial<ChangeDraft>
 
 /** Returns who is at the page, the least known first. The last takes over what was typed before the login or without a key. */
 export function useDraftOwners(): readonly string[] {
@@ -34,7 +34,7 @@ interface Start {
   readonly owners: readonly string[]
   /** Tells this form from others. Only the first counts. */
   readonly name: string
-  readonly edits: readonly Edit[]
+  readonly edits: readonly ValueEdit[]
   /** All paths that the form begins with. */
   readonly paths: readonly string[]
 }
@@ -100,7 +100,7 @@ export function useDraft({ owners, name, edits, paths }: Start): KeptDraft {
 }
 
 /** Moves the draft to the last address. One at an earlier address is the newer, or it would have moved already. */
-function takeOver(addresses: readonly string[], edits: readonly Edit[]): Typed | undefined {
+function takeOver(addresses: readonly string[], edits: readonly ValueEdit[]): Typed | undefined {
   const own = addresses.at(-1) ?? ''
   for (const address of addresses) {
     const stored = storedDraft(address) as StoredDraft | undefined

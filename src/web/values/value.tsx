@@ -13,7 +13,7 @@ import { Answered, Empty } from '../parts/answered.js'
 import { Notice, PageHeader, Panel } from '../parts/layout.js'
 import { UnderStanding } from '../parts/routine-tags.js'
 import { Age } from '../parts/time.js'
-import { Units } from '../parts/units.js'
+import { Replicas } from '../parts/units.js'
 import { TitleLink } from '../parts/user-text.js'
 import { ValueDiff } from '../parts/value-diff.js'
 import { Related } from '../related/related.js'
@@ -81,7 +81,7 @@ export function Value({ query: { path = '', before } }: { readonly query: Query 
             </Panel>
             <InForce path={path} />
             {latest !== undefined && ![restoreId, ''].includes(latest.changeId) && (
-              <Units changeId={latest.changeId} hasEnded={latest.isEnd === true} />
+              <Replicas changeId={latest.changeId} hasEnded={latest.isEnd === true} />
             )}
             {latest !== undefined && (
               <Panel title="History">

@@ -115,7 +115,7 @@ const sampleOutcomes = reshaped(
   (outcomes) => ({ outcomes }),
 )
 
-export const signalsMethods = {
+export const metricsMethods = {
   ...derived.signalsMethods,
   post: { ...derived.signalsMethods.post, response: sampleOutcomes },
 }

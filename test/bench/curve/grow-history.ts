@@ -12,7 +12,7 @@ import { logIndex, term } from '../../../src/core/raft/index.js'
 import { payloadType, signBody, type Signer } from '../../../src/core/signing/index.js'
 import { readKeyFile } from '../../../src/core/signing/key-file.js'
 import type { Command } from '../../../src/core/state-machine/index.js'
-import { openStores, type AuditLeaf, type StateWrite } from '../../../src/server/storage/index.js'
+import { openStores, type AuditLeaf, type StoreWrite } from '../../../src/server/storage/index.js'
 import type { BenchPeople } from '../bench-cluster.js'
 import { freshPath, withdrawal } from '../messages.js'
 import { readPeople } from '../stalls/people.js'
@@ -41,7 +41,7 @@ export async function growHistory(
   const { machine, raft } = await recoverNode(parts)
   const point = { index: raft.applied, term: term(raft.hardState.term + 1), digest: '' }
   do {
-    const writes = new Map<string, StateWrite>()
+    const writes = new Map<string, StoreWrite>()
     const leaves: AuditLeaf[] = []
     for (const command of commands(machine, people, stamper)) {
       point.index = logIndex(point.index + 1)

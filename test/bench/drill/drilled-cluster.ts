@@ -3,12 +3,12 @@
  * Replicas are identical, so the nodes share one state machine, and each sees an entry a few milliseconds late. Raft is
  * replaced by a delay for every entry.
  */
-import type { Rule, Signal } from '../../../src/core/approval/index.js'
+import type { Rule, Metric } from '../../../src/core/approval/index.js'
 import type { Applied, Command, MachineEvent } from '../../../src/core/state-machine/index.js'
 import type { AppliedListener, NodePort, Statement } from '../../../src/server/node/ports/index.js'
 import { Responder } from '../../../src/server/node/incidents/responder.js'
 import type { PulledValue } from '../../../src/server/node/signals/prometheus.js'
-import { Signals, type SignalsOptions } from '../../../src/server/node/signals/signals.js'
+import { WatchedMetrics, type MetricsOptions } from '../../../src/server/node/signals/signals.js'
 import {
   json,
   minute,
@@ -157,13 +157,13 @@ export class DrilledCluster {
         })
       })
     const sources = new Map([['prom', { ask }]])
-    const signals = new Signals({
+    const signals = new WatchedMetrics({
       node: {
         read: (_consistency, query) =>
           Promise.resolve({ value: query(harness.machine.reads), revision: harness.index }),
         onApplied,
         status: () => ({ machine: harness.machine.status() }),
-      } as Pick<NodePort, 'read' | 'onApplied'> as SignalsOptions['node'],
+      } as Pick<NodePort, 'read' | 'onApplied'> as MetricsOptions['node'],
       sources: { prometheus: sources, ofToken: () => new Set() },
       random: this.#random,
       clock,
@@ -229,8 +229,8 @@ export class DrilledCluster {
   }
 }
 
-/** Returns a signal that each node queries from its own Prometheus. */
-export function signalOf(name: string, fields: Partial<Signal> = {}): Signal {
+/** Returns a metric that each node queries from its own Prometheus. */
+export function metricOf(name: string, fields: Partial<Metric> = {}): Metric {
   return {
     name,
     unit: '1/s',

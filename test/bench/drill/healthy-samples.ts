@@ -27,11 +27,11 @@ const outageShare = 2 * (outageMs / dayMs)
 export function measuredValue(form: Form, seed: number, request: SampleQuery): number | null {
   const { node, query, atMs } = request
   const slot = Math.floor(atMs / slotMs)
-  const signal = hashOf(query)
-  const own = seededBy(seed, signal, slot, node)
+  const metric = hashOf(query)
+  const own = seededBy(seed, metric, slot, node)
   const isDown = seededBy(seed, node, Math.floor(atMs / outageMs)).chance(outageShare)
   if (isDown || own.chance(unansweredShare)) return null
-  const shared = seededBy(seed, signal, slot)
+  const shared = seededBy(seed, metric, slot)
   const spike = shared.chance(spikeShare) ? shared.between(1, 4) : 0
   const hours = atMs / dayMs + seededBy(seed).next()
   const load = 1 + 0.4 * Math.sin(2 * Math.PI * hours)

@@ -1,6 +1,6 @@
-/** Runs hours of healthy signals while one change after another goes live. No change should be rolled back. */
+/** Runs hours of healthy metrics while one change after another goes live. No change should be rolled back. */
 import { policy, rule } from '../../support/state-machine/harness.js'
-import { byDetectors, DrilledCluster, signalOf } from './drilled-cluster.js'
+import { byDetectors, DrilledCluster, metricOf } from './drilled-cluster.js'
 import { rules } from './incidents.js'
 import { forms, measuredValue, type Form } from './healthy-samples.js'
 
@@ -32,7 +32,7 @@ export async function runHealthyWindows(seed: number): Promise<{ readonly rolled
   await cluster.pass(1)
   const documents = names.map((name, at) => {
     const threshold = { milli: 1000, ...(rules[(at >> 1) % 2] ?? rules[0]) }
-    return [`/sys/signals/${name}`, signalOf(name, { threshold })] as const
+    return [`/sys/signals/${name}`, metricOf(name, { threshold })] as const
   })
   cluster.describe(Object.fromEntries(documents))
   for (let round = 0; round < changesEach; round += 1) {

@@ -1,7 +1,7 @@
 /** Runs a planned incident on a cluster, and reports which changes were rolled back and when. */
 import type { PolicyDocument, Rule } from '../../../src/core/approval/index.js'
 import { policy, rule } from '../../support/state-machine/harness.js'
-import { byDetectors, DrilledCluster, signalOf, type Measure } from './drilled-cluster.js'
+import { byDetectors, DrilledCluster, metricOf, type Measure } from './drilled-cluster.js'
 import { intervalMs, type PlannedChange, type Plan } from './incidents.js'
 import { measuredValue } from './healthy-samples.js'
 
@@ -15,14 +15,14 @@ export interface Outcome {
   readonly rolledBack: readonly Rollback[]
   /** True if detectors froze the paths of a change, which notifies people. */
   readonly isFrozen: boolean
-  /** When a node got the first sample beyond the threshold of a signal that watches the guilty change. */
+  /** When a node got the first sample beyond the threshold of a metric that watches the guilty change. */
   readonly firstBadMs: number | undefined
 }
 
 const lastsMs = 6 * 60_000
 /** The run continues this long after the right rollback, because other changes may still be blamed. */
 const aftermathMs = 2 * 60_000
-/** Rates are computed over a window, so a signal stays bad this long after its cause is gone. */
+/** Rates are computed over a window, so a metric stays bad this long after its cause is gone. */
 const fadesMs = 15_000
 
 export async function runIncident(plan: Plan): Promise<Outcome> {
@@ -70,7 +70,7 @@ export async function runIncident(plan: Plan): Promise<Outcome> {
 
 const suffix = '-errors'
 
-/** Returns the signals that watch the changes of a service. */
+/** Returns the metrics that watch the changes of a service. */
 function watchedBy({ watch, services }: Plan, service: string): readonly string[] {
   const front = services[0]?.name ?? ''
   const names = { own: [service], front: [front], both: [service, front] }[watch]
@@ -93,13 +93,13 @@ function documentsOf({ services, rule: counted, areDescribed }: Plan): Record<st
   const interval = `${intervalMs / 1000}s`
   const documents: Record<string, object> = {}
   for (const { name, calls } of services) {
-    const signal = `${name}${suffix}`
-    documents[`/sys/signals/${signal}`] = signalOf(signal, { interval, threshold })
+    const metric = `${name}${suffix}`
+    documents[`/sys/signals/${metric}`] = metricOf(metric, { interval, threshold })
     if (!areDescribed) continue
     documents[`/sys/services/${name}`] = {
       name,
       reads: [`/prod/${name}/**`],
-      signals: [signal],
+      signals: [metric],
       calls: calls
         .map(({ service }) => ({ service, timeoutMs: 1000, retries: 0, milliCalls: 1000 }))
         .sort((a, b) => (a.service < b.service ? -1 : 1)),

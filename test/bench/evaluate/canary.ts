@@ -53,7 +53,7 @@ export function evaluateCanary(): Section {
     ).length
     const found = seeds
       .flatMap((seed) => {
-        const measured = harmed(measuredBy(seed), 1, 50, (unit) => unit < fleet.having)
+        const measured = harmed(measuredBy(seed), 1, 50, (replica) => replica < fleet.having)
         return worseAfter({ ...fleet, measured }, stageRounds) ?? []
       })
       .sort((a, b) => a - b)

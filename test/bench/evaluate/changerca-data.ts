@@ -4,7 +4,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { Incident, Suspect } from '../../../src/domain/incidents/blame/incident.js'
-import type { Series } from '../../../src/domain/incidents/index.js'
+import type { BlameSeries } from '../../../src/domain/incidents/index.js'
 
 export interface Case {
   readonly name: string
@@ -31,7 +31,7 @@ interface Facts {
 }
 
 /** The columns of a pod's file that are used. The others are not symptoms that a caller sees. */
-const signals: Readonly<Record<string, string>> = { SuccessRate: 'success', Latency: 'latency' }
+const metrics: Readonly<Record<string, string>> = { SuccessRate: 'success', Latency: 'latency' }
 
 export function readCases(folder: string): readonly Case[] {
   const [, ...labels] = readRows(path.join(folder, 'labels.tsv'), '\t')
@@ -64,7 +64,7 @@ function readIncident(folder: string): Incident {
       .flat()
       .flatMap(({ t, delete_pod: pods }) => pods.map((pod) => [pod, t * 1000] as const)),
   )
-  const whileThere = (one: Series): Series => ({
+  const whileThere = (one: BlameSeries): BlameSeries => ({
     ...one,
     samples: one.samples.filter(({ at }) => at <= (deletions.get(one.unit ?? '') ?? Infinity)),
   })
@@ -87,7 +87,7 @@ function readIncident(folder: string): Incident {
 }
 
 /** Reads a file with one column per `caller_callee`, which holds the share of successful calls. */
-function readEdges(file: string): readonly Series[] {
+function readEdges(file: string): readonly BlameSeries[] {
   const [[, ...edges] = [], ...rows] = readRows(file, ',')
   return edges.map((edge, at) => {
     const [caller = '', service = ''] = edge.split('_')
@@ -95,14 +95,14 @@ function readEdges(file: string): readonly Series[] {
   })
 }
 
-function readPods(folder: string): readonly Series[] {
+function readPods(folder: string): readonly BlameSeries[] {
   return readdirSync(folder)
     .sort()
     .flatMap((file) => {
       const [unit = '', caller = '', service = ''] = path.basename(file, '.csv').split('__')
       const [columns = [], ...rows] = readRows(path.join(folder, file), ',')
       return columns.flatMap((column, at) => {
-        const signal = signals[column]
+        const signal = metrics[column]
         return signal === undefined
           ? []
           : [{ service, caller, unit, signal, samples: samplesOf(rows, at) }]
@@ -110,7 +110,7 @@ function readPods(folder: string): readonly Series[] {
     })
 }
 
-function samplesOf(rows: readonly (readonly string[])[], column: number): Series['samples'] {
+function samplesOf(rows: readonly (readonly string[])[], column: number): BlameSeries['samples'] {
   return rows.flatMap((row) => {
     const cell = row[column] ?? ''
     const value = Number(cell)

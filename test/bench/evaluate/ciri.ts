@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { readConfiguration } from '../../../src/domain/formats/settings/configuration-file.js'
-import { checkSettings, type Setting } from '../../../src/domain/risk/index.js'
+import { checkSettings, type RiskSetting } from '../../../src/domain/risk/index.js'
 import type { Section } from './section.js'
 
 interface Truth {
@@ -128,14 +128,14 @@ function evaluateSystem(folder: string, system: string, byKind: Map<string, Coun
   return { system, files, parameters, millisAFile }
 }
 
-function flagged(file: string, good: readonly (readonly Setting[])[]): ReadonlySet<string> {
+function flagged(file: string, good: readonly (readonly RiskSetting[])[]): ReadonlySet<string> {
   const { settings } = readConfiguration(file, readFileSync(file, 'utf8'))
   const findings = checkSettings(settings, good).filter(({ severity }) => severity !== 'low')
   return new Set(findings.flatMap(({ path: name }) => name ?? []))
 }
 
 /** Reads the example prompts ("shots"). Each has a file, a question, and an answer that names the wrong parameters. */
-function readShots(folder: string): readonly (readonly Setting[])[] {
+function readShots(folder: string): readonly (readonly RiskSetting[])[] {
   return ['ValidConfig', 'Misconfig']
     .map((kind) => path.join(folder, kind))
     .filter((kind) => existsSync(kind))

@@ -1,13 +1,13 @@
-/** Measures the detector's false alarms on healthy signals. */
+/** Measures the detector's false alarms on healthy metrics. */
 import { usualSettings } from '../../../src/domain/incidents/detection/detector.js'
 import { Detector, settingsFor } from '../../../src/domain/incidents/index.js'
 import { noise, samplesOf, uniform } from '../../domain/incidents/signals.js'
 
-/** The number of warm-up samples. A node has watched a signal before it watches a change. */
+/** The number of warm-up samples. A node has watched a metric before it watches a change. */
 const warmUpSamples = 1000
 
-/** Each entry makes a fresh signal from a seed. */
-const signals: Readonly<Record<string, (seed: number) => (at: number) => number>> = {
+/** Each entry makes a fresh metric from a seed. */
+const metrics: Readonly<Record<string, (seed: number) => (at: number) => number>> = {
   'steady, normal noise': noise,
   'a day of 288 samples, normal noise': (seed) => {
     const draw = noise(seed)
@@ -39,7 +39,7 @@ export interface FalseAlarms {
 }
 
 export function falseAlarms(samples: number): readonly FalseAlarms[] {
-  return Object.entries(signals).map(([signal, valuesOf], seed) => {
+  return Object.entries(metrics).map(([signal, valuesOf], seed) => {
     const rate = (settings = usualSettings): number => {
       const detector = new Detector(settings)
       const alerts = samplesOf(warmUpSamples + samples, valuesOf(seed + 1)).filter(

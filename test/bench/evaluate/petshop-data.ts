@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { Measurement } from '../../../src/domain/incidents/blame/incident.js'
-import type { Call, Series } from '../../../src/domain/incidents/index.js'
+import type { BlamedCall, BlameSeries } from '../../../src/domain/incidents/index.js'
 
 export interface Issue {
   readonly symptom: Symptom
@@ -18,7 +18,7 @@ export interface Symptom {
 
 export interface Scenario {
   readonly name: string
-  readonly calls: readonly Call[]
+  readonly calls: readonly BlamedCall[]
   readonly calm: Metrics
   readonly issues: readonly Issue[]
 }
@@ -54,7 +54,7 @@ export function readScenarios(folder: string): readonly Scenario[] {
 export function seriesOf(
   stretches: readonly Metrics[],
   { metric, statistic }: Symptom,
-): readonly Series[] {
+): readonly BlameSeries[] {
   const services = new Set(stretches.flatMap((stretch) => stretch.services))
   return [...services].map((service) => ({
     service,
@@ -102,7 +102,7 @@ function readMetrics(file: string): Metrics {
 }
 
 /** Reads an adjacency matrix whose rows are callers and whose columns are callees. */
-function readCalls(file: string): readonly Call[] {
+function readCalls(file: string): readonly BlamedCall[] {
   const [[, ...callees] = [], ...rows] = readRows(file)
   return rows.flatMap(([caller = '', ...cells]) =>
     callees.filter((_, at) => Number(cells[at]) > 0).map((callee) => ({ caller, callee })),

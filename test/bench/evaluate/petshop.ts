@@ -1,6 +1,6 @@
 /** Evaluates on PetShop (CLeaR 2024) how well the service that causes a symptom is located. */
 import type { Alert } from '../../../src/domain/incidents/blame/incident.js'
-import { localise, type Origin } from '../../../src/domain/incidents/blame/localise.js'
+import { localise, type BlameOrigin } from '../../../src/domain/incidents/blame/localise.js'
 import {
   readScenarios,
   seriesOf,
@@ -81,7 +81,7 @@ function originsOf(
   { calls }: Scenario,
   symptom: Symptom,
   known: readonly Metrics[],
-): readonly Origin[] {
+): readonly BlameOrigin[] {
   const times = known.flatMap((stretch) => stretch.times)
   const alert: Alert = {
     at: times.at(-1) ?? 0,

@@ -30,7 +30,7 @@ const idleMs = 5000
 interface Fleet {
   readonly name: string
   readonly services: number
-  /** The units have keys, read restricted values and report. Another change takes effect with each group of starts. */
+  /** The replicas have keys, read restricted values and report. Another change takes effect with each group of starts. */
   readonly isBusy: boolean
 }
 
@@ -103,7 +103,7 @@ async function measure(
         service,
         reader: { unit: `unit-${number}` },
         startWithinMs: 60_000,
-        // One process plays all units, and cannot send their usual heartbeats. `--units` measures those.
+        // One process plays all replicas, and cannot send their usual heartbeats. `--units` measures those.
         ...(key && { report: { key, everyMs: 30_000 } }),
       })
       opened.push(config)

@@ -34,7 +34,7 @@ export const watchedPrefix = '/prod/watched/'
 const guardedPrefix = '/prod/guarded/'
 export const poster = 'detector-node-1'
 
-const signal = { unit: '1/s', direction: 'up', critical: 'no', interval: '1s' }
+const metric = { unit: '1/s', direction: 'up', critical: 'no', interval: '1s' }
 const by = [
   { count: 2, group: 'detectors' },
   { count: 1, group: 'operators' },
@@ -50,13 +50,13 @@ const guarded = {
 export const governance: Values = {
   '/sys/policies/guarded': { format: 1, rules: [guarded] },
   '/sys/signals/errors': {
-    ...signal,
+    ...metric,
     name: 'errors',
     threshold: { milli: 500, of: 2, samples: 3 },
     sources: [{ id: 'probe', kind: 'push', posters: [poster] }],
   },
   '/sys/signals/load': {
-    ...signal,
+    ...metric,
     name: 'load',
     sources: [{ id: 'collector', kind: 'otlp', query: 'load' }],
   },
@@ -212,8 +212,8 @@ function exported(): RequestInit {
   }
 }
 
-/** Returns a relay's batch of as many units as a report holds. */
-async function unitsBatch(driver: ClusterDriver, batch: number): Promise<SignedMessage> {
+/** Returns a relay's batch of as many replicas as a report holds. */
+async function replicasBatch(driver: ClusterDriver, batch: number): Promise<SignedMessage> {
   const key = await keyOfNode(driver, 'node-1', 'detector')
   const head = { clusterId: driver.people.clusterId, person: poster, keyId: key.keyId }
   const source = { source: randomBytes(16).toString('hex'), at: Date.now(), everyMs: 60_000 }
@@ -363,14 +363,20 @@ export const changeRows: readonly Row[] = [
     before: (driver) => driver.carry(one()),
     run: async (driver) => {
       for (let batch = 1; batch < 20; batch += 1) {
-        await driver.client.report(await unitsBatch(driver, batch))
+        await driver.client.report(await replicasBatch(driver, batch))
       }
-      const body = JSON.stringify(envelopeToJson((await unitsBatch(driver, 0)).envelope))
+      const body = JSON.stringify(envelopeToJson((await replicasBatch(driver, 0)).envelope))
       await driver.get('/reports', { method: 'POST', body })
       await driver.client.adoption({ changeIds: [driver.changeId] })
       await driver.get(`/changes/${driver.changeId}/adoption`)
-      const unit = { person: poster, relay: '', unit: 'u-1-1', reads: ['/prod/'] }
-      await driver.client.turn({ ...unit, running: 1, revision: 1, waitedMs: 0, isInPlace: false })
+      const replica = { person: poster, relay: '', unit: 'u-1-1', reads: ['/prod/'] }
+      await driver.client.turn({
+        ...replica,
+        running: 1,
+        revision: 1,
+        waitedMs: 0,
+        isInPlace: false,
+      })
     },
   },
 ]

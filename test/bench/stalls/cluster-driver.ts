@@ -3,7 +3,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ClusterNode } from '../../../src/tasks/provisioning/launcher/cluster-file.js'
+import type { LaunchedNode } from '../../../src/tasks/provisioning/launcher/cluster-file.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import {
   composeAction,
@@ -16,7 +16,7 @@ import {
   type ProposeInput,
   type SignedMessage,
 } from '../../../src/client/api/index.js'
-import type { StatusView } from '../../../src/server/api/status-port/status-view.js'
+import type { HttpStatusView } from '../../../src/server/api/status-port/status-view.js'
 import type { Json } from '../../../src/core/signing/index.js'
 import type { BenchPeople, BenchPerson } from '../bench-cluster.js'
 import type { LargeCluster } from './large-cluster.js'
@@ -57,22 +57,22 @@ export class ClusterDriver {
   /** The change that a row's `before` has prepared. */
   changeId = ''
   /** Requests go to the leader, because its stalls do the most harm. */
-  leader: ClusterNode
+  leader: LaunchedNode
   readonly #clients: CountersignClient[] = []
 
   constructor(cluster: LargeCluster, people: BenchPeople) {
     this.cluster = cluster
     this.people = people
-    this.leader = cluster.running.file.nodes[0] as ClusterNode
+    this.leader = cluster.running.file.nodes[0] as LaunchedNode
     this.client = this.connect({ addresses: this.nodes.map(({ client }) => client) })
   }
 
-  get nodes(): readonly ClusterNode[] {
+  get nodes(): readonly LaunchedNode[] {
     return this.cluster.running.file.nodes
   }
 
-  get follower(): ClusterNode {
-    return this.nodes.findLast(({ id }) => id !== this.leader.id) as ClusterNode
+  get follower(): LaunchedNode {
+    return this.nodes.findLast(({ id }) => id !== this.leader.id) as LaunchedNode
   }
 
   /** Connects to the leader, unless the options name other addresses. */
@@ -112,8 +112,8 @@ export class ClusterDriver {
     return (await this.fetch(route, how)).text()
   }
 
-  async status(node = this.leader): Promise<StatusView> {
-    return (await (await this.fetch('/status', {}, node)).json()) as StatusView
+  async status(node = this.leader): Promise<HttpStatusView> {
+    return (await (await this.fetch('/status', {}, node)).json()) as HttpStatusView
   }
 
   head(person: BenchPerson) {

@@ -1,4 +1,4 @@
-/** Three real nodes with a large state, each with the event loop probe, a webhook and a source of signals. */
+/** Three real nodes with a large state, each with the event loop probe, a webhook and a source of metrics. */
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'

@@ -82,8 +82,8 @@ const firstStart: Row = {
   name: 'first changes after a start: a policy and two signals',
   covers: [],
   run: async (driver) => {
-    const { value: signals } = await driver.client.list('/sys/signals/')
-    if (signals.length === 0) await driver.carry(governance)
+    const { value: metrics } = await driver.client.list('/sys/signals/')
+    if (metrics.length === 0) await driver.carry(governance)
   },
 }
 

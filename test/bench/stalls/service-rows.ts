@@ -1,4 +1,4 @@
-/** The rows of the view of services: 500 services in two environments, with 20 settings and 10 units in each. */
+/** The rows of the view of services: 500 services in two environments, with 20 settings and 10 replicas in each. */
 import { randomBytes } from 'node:crypto'
 import { composeReport, sign } from '../../../src/client/api/index.js'
 import { keyOfNode, many, poster } from './change-rows.js'
@@ -18,12 +18,12 @@ async function addServices(driver: ClusterDriver): Promise<void> {
   await driver.carry({ '/sys/policies/fleet': { format: 1, rules: [rule] } })
 }
 
-async function reportUnits(driver: ClusterDriver): Promise<void> {
+async function reportReplicas(driver: ClusterDriver): Promise<void> {
   const key = await keyOfNode(driver, 'node-1', 'detector')
   const head = { clusterId: driver.people.clusterId, person: poster, keyId: key.keyId }
   const { revision } = await driver.client.list('/sys/policies/')
   for (let first = 0; first < folders.length; first += 50) {
-    // One unit in a hundred is behind.
+    // One replica in a hundred is behind.
     const units = folders.slice(first, first + 50).flatMap((folder, at) =>
       many(10, (n) => ({
         unit: `s-${first + at}-${n}`,
@@ -53,7 +53,7 @@ export const serviceRows: readonly Row[] = [
     covers: ['Services.List', 'Services.Get', 'GET /services', 'GET /service'],
     before: async (driver) => {
       await addServices(driver)
-      await reportUnits(driver)
+      await reportReplicas(driver)
     },
     run: async (driver) => {
       await timed('the first list', () => driver.get('/services'))

@@ -1,4 +1,4 @@
-/** Plays the units of one edge, in plain reports of many units, so that the load costs little to make. */
+/** Plays the replicas of one edge, in plain reports of many replicas, so that the load costs little to make. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { limits, type RequestCounts } from '../../../src/core/approval/index.js'
 import type { EdgeStatus } from '../../../src/daemons/edge/index.js'
@@ -18,8 +18,8 @@ function countsAt(ms: number): RequestCounts {
 }
 
 /**
- * Reports until the signal aborts. Every unit reports the edge's latest revision, so each step of a rollout is news of
- * all units, and not only of those that it reaches.
+ * Reports until the signal aborts. Every replica reports the edge's latest revision, so each step of a rollout is news of
+ * all replicas, and not only of those that it reaches.
  */
 export async function report(
   url: string,

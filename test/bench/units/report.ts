@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- --units`: many units report through edges during a rollout whose stages wait for them. It measures
+ * `npm run bench -- --units`: many replicas report through edges during a rollout whose stages wait for them. It measures
  * what that costs each node, and how many log entries a stage takes.
  */
 import path from 'node:path'
@@ -37,7 +37,7 @@ const rule = {
   },
 }
 
-export async function runUnits(flags: BenchFlags): Promise<number> {
+export async function runReplicas(flags: BenchFlags): Promise<number> {
   const size = flags.quick === true ? quick : full
   const harness = await ProcessCluster.open({ environment: { COUNTERSIGN_LOG_LEVEL: 'warn' } })
   const edges: Edge[] = []
@@ -131,7 +131,7 @@ async function sharesDuring<T>(pids: readonly number[], work: () => Promise<T>) 
   return { value, seconds, shares }
 }
 
-/** Resolves when every unit has the change. Returns the log index at which each stage began. */
+/** Resolves when every replica has the change. Returns the log index at which each stage began. */
 async function rollOut(harness: ProcessCluster, { seconds, units }: typeof full) {
   const { client } = harness
   const early = [1, 10, 50].map((share) => ({ share, bake: `${seconds}s` }))

@@ -7,7 +7,7 @@ import { readFile, readdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { encodeBundle, parseTrustPolicy, type TrustPolicy } from '../../../src/core/audit/index.js'
-import { followOnce, type Round } from '../../../src/tasks/verify-log/follow-log.js'
+import { followOnce, type FollowRound } from '../../../src/tasks/verify-log/follow-log.js'
 import { LogClient } from '../../../src/tasks/verify-log/log-client.js'
 import type { CountersignError } from '../../../src/base/errors.js'
 import { renderNote } from '../../../src/core/signing/index.js'
@@ -54,7 +54,7 @@ class Followed {
   }
 
   /** One look, by a monitor that has just been started; nothing waits. */
-  async look(): Promise<Round> {
+  async look(): Promise<FollowRound> {
     const mirror = await LogMirror.open(this.directory)
     const { signal } = new AbortController()
     const wait = (ms: number): Promise<void> => {

@@ -1,5 +1,5 @@
 // @integration
-/** "Is it live?" at the terminal: `show`, `get`, `incident show` and `--wait`. The test scripts what units report. */
+/** "Is it live?" at the terminal: `show`, `get`, `incident show` and `--wait`. The test scripts what replicas report. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'

@@ -66,7 +66,7 @@ async function foundedAt(level: number, ...options: readonly string[]) {
       for (let ticks = 0; ticks < 3; ticks++)
         await tick(client, dir, Math.max(Date.now(), client.machine.logTime + 1000))
       if (options.includes('--stages') && reads.change(id)?.rollout !== undefined) {
-        // No unit reports here, so the approvers let the overdue stage pass.
+        // No replica reports here, so the approvers let the overdue stage pass.
         await tick(client, dir, client.machine.logTime + 6 * 60_000)
         for (const person of ['bob', 'carol']) await signed(`stage resume ${id}`, person)
         await tick(client, dir)

@@ -59,7 +59,7 @@ pass(15 * minute)
 const plan = '--stage 10%:5m --stage region=eu:10m --stage 100%:15m'
 const id = await activate(`--set /prod/pool=40 ${plan}`)
 const short = id.slice(0, 8)
-const units = Array.from({ length: 200 }, (_, n) => `shop-${n}`)
+const replicas = Array.from({ length: 200 }, (_, n) => `shop-${n}`)
 const seed = client.machine.reads.delivered(id)?.delivery.seed ?? ''
 const isFirst = (unit: string) =>
   isReached(
@@ -71,8 +71,8 @@ const isFirst = (unit: string) =>
     seed,
     { unit },
   )
-const first = units.find(isFirst) ?? ''
-const other = units.find((unit) => !isFirst(unit)) ?? ''
+const first = replicas.find(isFirst) ?? ''
+const other = replicas.find((replica) => !isFirst(replica)) ?? ''
 
 await t.test('whoever reviews it reads whom it reaches when', async (t) => {
   const { stdout } = await cs(`preview --as alice --set /prod/x=1 --title x ${plan}`)
@@ -91,8 +91,8 @@ await t.test('each reader sees what it has, and what is on its way', async (t) =
   t.match(stderr, new RegExp(`index \\d+ is being rolled out: change ${short}, stage 1 of 3`))
   t.match((await cs('list /prod/')).stderr, `/prod/pool: index`)
   t.match((await cs('history /prod/pool')).stdout, /not all replicas have this value yet/)
-  const told = async (unit: string) =>
-    (await cs(`watch /prod/ --after 0 --unit ${unit}`)).stdout.match(/pool = \d+/g)
+  const told = async (replica: string) =>
+    (await cs(`watch /prod/ --after 0 --unit ${replica}`)).stdout.match(/pool = \d+/g)
   t.same(await told(first), ['pool = 20', 'pool = 40'])
   t.same(await told(other), ['pool = 20'])
 })

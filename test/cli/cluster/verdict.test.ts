@@ -16,7 +16,7 @@ import type {
   StatusView,
 } from '../../../src/domain/queries/index.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
-import { fakeSignals } from '../../support/fake-signals.js'
+import { fakeMetrics } from '../../support/fake-signals.js'
 
 const clock = { nowMs: 60_000, tickMs: 10 }
 const healthy: StatusView = {
@@ -76,7 +76,7 @@ await t.test('the summary says how much is left', async (t) => {
 
 await t.test('/status and a client of gRPC reach the same verdict', async (t) => {
   const status = new FakeNode().status()
-  const watching = { signals: fakeSignals([{ name: 'errors', samples: [], badSince: 1 }]) }
+  const watching = { signals: fakeMetrics([{ name: 'errors', samples: [], badSince: 1 }]) }
   const { response } = clusterMethods.status
   const sent = response.decode(response.encode(reportStatus(status, clock, watching)))
   const { verdict } = statusView(status, clock, watching)

@@ -7,7 +7,7 @@ import { CountersignError } from '../../../src/base/errors.js'
 import { changeIdFor } from '../../../src/tasks/pipeline-gate/proposal.js'
 import { titleFor } from '../../../src/tasks/pipeline-gate/titles.js'
 import { timeText } from '../../../src/base/time-text.js'
-import { Progress } from '../../../src/cli/deployments/progress.js'
+import { DeploymentProgress } from '../../../src/cli/deployments/progress.js'
 import type { Output } from '../../../src/cli/output.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { deploymentPath } from '../../../src/domain/deployments/index.js'
@@ -344,7 +344,7 @@ await t.test('a long wait is never silent for more than five minutes', async (t)
   const minutes: number[] = []
   let nowMs = 0
   const log = { remarkStyle: plainStyle, note: () => minutes.push(nowMs / 60_000) }
-  const progress = new Progress(log as unknown as Output, () => nowMs)
+  const progress = new DeploymentProgress(log as unknown as Output, () => nowMs)
   for (; nowMs <= 20 * 60_000; nowMs += 1000) progress.seen(change)
   t.same(minutes, [0, 1, 3, 7, 12, 17])
 })
@@ -356,6 +356,6 @@ await t.test('a decision is logged with its own time, and not with that of the j
   const at = change.decisions[0]?.at ?? 0
   const lines: string[] = []
   const log = { remarkStyle: plainStyle, note: (said: string[]) => lines.push(said.join()) }
-  new Progress(log as unknown as Output, () => at + 5 * 60_000).seen(change)
+  new DeploymentProgress(log as unknown as Output, () => at + 5 * 60_000).seen(change)
   t.equal(lines[0], `${timeText(at)}  bob approved`)
 })

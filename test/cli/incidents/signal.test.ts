@@ -9,7 +9,7 @@ import type {
 } from '../../../src/client/api/index.js'
 import { decodeDocument } from '../../../src/core/approval/index.js'
 import { parseYaml } from '../../../src/domain/formats/documents/read-document.js'
-import { badSignalsOf } from '../../../src/cli/incidents/bad-signals.js'
+import { badMetricsOf } from '../../../src/cli/incidents/bad-signals.js'
 import { plotText, valueText } from '../../../src/cli/incidents/signals.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { Json } from '../../../src/core/signing/index.js'
@@ -120,7 +120,7 @@ await t.test('show: each node and source, with its past and what went wrong', as
 })
 
 await t.test('status names a bad signal, and the nodes that see it', async (t) => {
-  const found = await badSignalsOf(client, client.addresses, 1000)
+  const found = await badMetricsOf(client, client.addresses, 1000)
   t.strictSame(found, [
     { name: 'errors', why: 'prom: too many', since: nowMs - 9000, nodes: ['node-1'] },
   ])
@@ -160,12 +160,12 @@ await t.test(
       const parsed = parseYaml(text)
       return parsed.kind === 'ok' ? parsed.value : null
     })
-    const [bake, signal, policy, sources, units, autopilot, ...more] = documents
+    const [bake, metric, policy, sources, replicas, autopilot, ...more] = documents
     const put = (at: string, value: Json = null) =>
       decodeDocument({ action: 'put', path: at, value }).kind
-    t.equal(put('/sys/signals/error-rate', signal), 'ok')
-    for (const part of [sources, units]) {
-      t.equal(put('/sys/signals/error-rate', { ...(signal as object), ...(part as object) }), 'ok')
+    t.equal(put('/sys/signals/error-rate', metric), 'ok')
+    for (const part of [sources, replicas]) {
+      t.equal(put('/sys/signals/error-rate', { ...(metric as object), ...(part as object) }), 'ok')
     }
     t.equal(put('/sys/policies/payments', policy), 'ok')
     const { rules } = policy as { readonly rules: readonly object[] }

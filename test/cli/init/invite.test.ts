@@ -14,7 +14,7 @@ import {
   encodeInvitation,
   type FoundingInvitation,
 } from '../../../src/client/api/invitations/index.js'
-import type { PublicFiles } from '../../../src/tasks/provisioning/founding/public-files.js'
+import type { FoundingFiles } from '../../../src/tasks/provisioning/founding/public-files.js'
 import {
   foundingLimits,
   genesisKey,
@@ -256,7 +256,7 @@ await t.test('a joiner saves nothing from a founder who cheats', async (t) => {
   const other = genesisKey('bob', generateSigner(), ['approve', 'propose'])
   const elsewhere = nodes.map((node) => ({ ...node, client: '127.0.0.2:1' }))
   const cheats: readonly (readonly [
-    (own: Genesis['keys'][number]) => Partial<PublicFiles>,
+    (own: Genesis['keys'][number]) => Partial<FoundingFiles>,
     RegExp,
   ])[] = [
     [() => ({ genesis: withKeys(other) }), /another key for bob/],

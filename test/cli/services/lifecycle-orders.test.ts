@@ -85,14 +85,14 @@ async function run(
   harness: StateMachineHarness,
   folder: string,
   line: string,
-  units = 0,
+  replicas = 0,
 ): Promise<Ran> {
   rmSync(path.join(folder, '.countersign'), { recursive: true, force: true })
   const { cs, client, sent } = await harnessTerminal(harness, folder)
   await writeKeyFile(path.join(folder, '.countersign/people/bob.key.pem'), signerOf('bob'))
   const value = {
     name: 'shop',
-    cells: [{ record: 'shop', states: { applied: units } }],
+    cells: [{ record: 'shop', states: { applied: replicas } }],
   } as unknown as ServiceDetail
   const ran = await cs([...line.split(' '), '--yes', '--json'], {
     client: { ...client, getService: () => Promise.resolve({ value, revision: 0 }) },

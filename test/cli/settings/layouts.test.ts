@@ -5,7 +5,11 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { treeOf } from '../../../src/domain/formats/index.js'
-import { isRawMap, Plain, type RawValue } from '../../../src/domain/formats/settings/raw-value.js'
+import {
+  isRawMap,
+  PlainValue,
+  type RawValue,
+} from '../../../src/domain/formats/settings/raw-value.js'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
 
@@ -46,7 +50,7 @@ const approved = async (writes: string): Promise<string> =>
 const drifts = async (line: string): Promise<number> => (await cli(`drift ${line}`)).exit
 
 function shown(tree: RawValue): string {
-  if (tree instanceof Plain) return tree.text
+  if (tree instanceof PlainValue) return tree.text
   if (typeof tree !== 'object' || tree === null) return JSON.stringify(tree)
   if (!isRawMap(tree)) return `[${tree.map(shown).join(', ')}]`
   const members = [...tree].map(([name, item]) => `${JSON.stringify(name)}: ${shown(item)}`)

@@ -7,7 +7,7 @@ import { LiveConfig } from '../../../src/client/library/config.js'
 import { valueOf } from '../../../src/client/api/index.js'
 import { SecretOpener } from '../../../src/client/api/secrets/secret-opener.js'
 import { OpenedSecrets } from '../../../src/client/replica/index.js'
-import { Environments } from '../../../src/daemons/exec/environments.js'
+import { ProgramEnvironments } from '../../../src/daemons/exec/environments.js'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
 import type { Json } from '../../../src/core/signing/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
@@ -54,9 +54,13 @@ const token = `${list}/~sealed/post/token`
 const whole = `[{"name":"post","share":"2.0","tls":"no","token":"${secret}"},{"name":"bank","pin":4711}]`
 
 const environmentOf = (values: Map<string, Json>) =>
-  new Environments({ prefix: '/prod/shop/', command: [], inherited: {}, allowed: [], identity }).of(
-    [...values],
-  )
+  new ProgramEnvironments({
+    prefix: '/prod/shop/',
+    command: [],
+    inherited: {},
+    allowed: [],
+    identity,
+  }).of([...values])
 
 async function render(text: string, sealed: Map<string, Json>, key = identity): Promise<string> {
   const { values, secrets } = await new SecretOpener({ identity: key, whyClosed: () => null }).open(

@@ -3,7 +3,7 @@
 import { mkdir, rename, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { mayHold, type LeftOut } from '../../../src/tasks/file-sync/read/read-folder.js'
+import { mayHold, type LeftOutFile } from '../../../src/tasks/file-sync/read/read-folder.js'
 import { readSettings } from '../../../src/tasks/file-sync/read/read-settings.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { generateIdentity, openSealed } from '../../../src/client/api/index.js'
@@ -181,7 +181,7 @@ await t.test('a folder is read through its links, and what is left out is named'
   await symlink('..', at('mounted/up'))
   await symlink('gone.yaml', at('mounted/lost.yaml'))
   await writeFile(at('mounted/.env.production'), 'A=1')
-  const leftOut: LeftOut[] = []
+  const leftOut: LeftOutFile[] = []
   const settings = await readSettings(at('mounted'), { below: '/x/', levels: 32 }, leftOut)
   t.same(
     settings.map(({ path }) => path),
@@ -456,7 +456,7 @@ await t.test(
       await writeFile(at(`dotted/${name}`), 'a')
     }
     await writeFile(at('dotted/a.yaml'), 'b: 1')
-    const leftOut: LeftOut[] = []
+    const leftOut: LeftOutFile[] = []
     await readSettings(at('dotted'), { below: '/x/', levels: 32 }, leftOut)
     const isKept = (path: string) => leftOut.some((each) => mayHold(each, path))
     t.same(['/x/pay/a', '/x/pay.v2/url', '/x/pay.v2', '/x/web/a'].filter(isKept).length, 4)
@@ -475,7 +475,7 @@ await t.test('a file of comments is left out of a folder, and named', async (t) 
   })) {
     await writeFile(at(`sparse/${name}`), text)
   }
-  const leftOut: LeftOut[] = []
+  const leftOut: LeftOutFile[] = []
   const settings = await readSettings(at('sparse'), { below: '/x/', levels: 32 }, leftOut)
   t.same(
     settings.map(({ path }) => path),

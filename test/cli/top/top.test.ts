@@ -9,7 +9,7 @@ import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { drawTop } from '../../../src/cli/top/draw.js'
 import { Rates, type ClusterSnapshot } from '../../../src/cli/top/cluster-watch.js'
 import { openScreen, type Screen, type ScreenEvents } from '../../../src/cli/top/screen.js'
-import { firstView, press, type View } from '../../../src/cli/top/view.js'
+import { firstView, press, type TopView } from '../../../src/cli/top/view.js'
 import type { CountersignClient } from '../../../src/client/api/index.js'
 import { encodeCanonical, type Json } from '../../../src/core/signing/index.js'
 import { grpcHarness } from '../../support/grpc-harness.js'
@@ -169,7 +169,7 @@ await t.test('it fills any size and never more', (t) => {
 
 await t.test('keys', (t) => {
   const on = { ids: ['a', 'b', 'c'], pageRows: 10 }
-  const after = (view: View, ...names: readonly string[]): View =>
+  const after = (view: TopView, ...names: readonly string[]): TopView =>
     names.reduce(
       (now, name) => press(now, { name, text: name.length === 1 ? name : '' }, on).view,
       view,

@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { Client, credentials, Server, ServerCredentials } from '@grpc/grpc-js'
 import t, { type Test } from 'tap'
 import { asIs } from '../../../src/client/api/attempt.js'
-import { busyCalls, Caller } from '../../../src/client/api/call-stream.js'
+import { busyCalls, StreamCaller } from '../../../src/client/api/call-stream.js'
 import { connect, type CountersignClient } from '../../../src/client/api/index.js'
 import {
   callsInBatchMax,
@@ -171,7 +171,7 @@ await t.test('a node of an older build gets single calls', async (t) => {
   })
   t.teardown(() => server.forceShutdown())
   const address = `127.0.0.1:${port}`
-  const caller = new Caller(rawClient(t, address))
+  const caller = new StreamCaller(rawClient(t, address))
   const options = { address, deadlineMs: 30_000, signal: new AbortController().signal }
   for (let at = 0; at < 4 * busyCalls; at += 1) {
     const bytes = Buffer.of(at)

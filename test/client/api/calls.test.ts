@@ -3,8 +3,8 @@
 import type { Client } from '@grpc/grpc-js'
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import type { Outcome } from '../../../src/client/api/attempt.js'
-import type { Caller } from '../../../src/client/api/call-stream.js'
+import type { AttemptOutcome } from '../../../src/client/api/attempt.js'
+import type { StreamCaller } from '../../../src/client/api/call-stream.js'
 import { callUntilAnswered, type CallPlan } from '../../../src/client/api/calls.js'
 import { Connections } from '../../../src/client/api/connections.js'
 import { LeaderProbe, LeaderSearch } from '../../../src/client/api/leader.js'
@@ -18,7 +18,7 @@ const method: Method<null, null> = {
   request: nothing,
   response: nothing,
 }
-const answered: Outcome = { kind: 'answered', bytes: new Uint8Array() }
+const answered: AttemptOutcome = { kind: 'answered', bytes: new Uint8Array() }
 const [one, other] = ['127.0.0.1:1', '127.0.0.1:2']
 
 /** Returns the milliseconds that each attempt was given. `outcomeOf` replaces the network, so nothing is dialled. */
@@ -26,11 +26,11 @@ async function attemptsOf(
   t: Test,
   addresses: readonly string[],
   plan: Pick<CallPlan, 'target' | 'deadlineMs'>,
-  outcomeOf: (givenMs: number) => Outcome = () => answered,
+  outcomeOf: (givenMs: number) => AttemptOutcome = () => answered,
 ): Promise<readonly number[]> {
   const givenMs: number[] = []
   class ScriptedConnections extends Connections {
-    override callerOn(client: Client): Caller {
+    override callerOn(client: Client): StreamCaller {
       const caller = super.callerOn(client)
       caller.attempt = (_path, _bytes, { deadlineMs }) => {
         givenMs.push(deadlineMs)
@@ -66,7 +66,7 @@ await t.test(
 await t.test('the only address gets more time after an attempt ran out of it', async (t) => {
   let nowMs = 0
   t.capture(performance, 'now', () => nowMs)
-  const answersAfterFiveSeconds = (givenMs: number): Outcome => {
+  const answersAfterFiveSeconds = (givenMs: number): AttemptOutcome => {
     nowMs += Math.min(givenMs, 5_000)
     if (givenMs >= 5_000) return answered
     const error = new CountersignError('UNREACHABLE', 'No answer.')

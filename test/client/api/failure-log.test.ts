@@ -1,18 +1,18 @@
 import t from 'tap'
 import { FailureLog } from '../../../src/client/api/calls.js'
-import type { Failure } from '../../../src/client/api/attempt.js'
+import type { AttemptFailure } from '../../../src/client/api/attempt.js'
 import { CountersignError } from '../../../src/base/errors.js'
 
-const noQuorum: Failure = {
+const noQuorum: AttemptFailure = {
   kind: 'refused',
   error: new CountersignError('NO_QUORUM', 'No majority answers.', { details: { term: 3 } }),
 }
-const lost = (wasSent: boolean): Failure => ({
+const lost = (wasSent: boolean): AttemptFailure => ({
   kind: 'lost',
   wasSent,
   error: new CountersignError('UNREACHABLE', 'It did not answer: refused'),
 })
-const misfit: Failure = {
+const misfit: AttemptFailure = {
   kind: 'lost',
   wasSent: false,
   error: new CountersignError('CERTIFICATE_MISFIT', 'It is of another CA.'),

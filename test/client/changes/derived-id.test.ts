@@ -3,7 +3,7 @@
 import t from 'tap'
 import { Readership } from '../../../src/core/approval/index.js'
 import { shortId } from '../../../src/base/short-id.js'
-import { survey, type Followed, type Route } from '../../../src/tasks/federation/index.js'
+import { survey, type Followed, type FederationRoute } from '../../../src/tasks/federation/index.js'
 import { ImportIds } from '../../../src/tasks/file-sync/plan/change-ids.js'
 import { changeOfPullRequest } from '../../../src/tasks/file-sync/plan/pull-request-change.js'
 import { grpcHarness } from '../../support/grpc-harness.js'
@@ -40,7 +40,7 @@ for (const [what, squat] of Object.entries(squats)) {
     there.cluster.harness.carry({ by: 'alice', set: { '/prod/pool': 4 } }, ['bob', 'carol'])
     const { harness } = here.cluster
     const ids = { clusterId: harness.clusterId, sourceId: there.cluster.harness.clusterId }
-    const route: Route = { name: 'eu', ...ids, here: here.client, there: there.client }
+    const route: FederationRoute = { name: 'eu', ...ids, here: here.client, there: there.client }
     const cluster = documentOf(there.cluster.harness)
     const followed: Followed = { cluster, versions: [cluster], modRevision: 1 }
     const firstId = (await survey(route, followed))[0]?.here.nextId ?? ''

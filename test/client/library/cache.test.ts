@@ -45,9 +45,9 @@ await t.test('a change that the cache leaves out arrives with its fix', async (t
   const cluster = await shopCluster(t)
   const cacheDir = t.testdir()
   const atStart = async (options = {}) => {
-    const unit = await cluster.start({ cacheDir, ...options })
-    await unit.config.close()
-    return valuesOf(unit)
+    const replica = await cluster.start({ cacheDir, ...options })
+    await replica.config.close()
+    return valuesOf(replica)
   }
   for (const writes of [{ HOST: 'a' }, { HOST: 'b', PROXY: null }, { POOL: 2 }])
     cluster.write(writes)
@@ -65,10 +65,10 @@ await t.test('a cache that cannot be read is a problem, and stops nothing', asyn
   const file = path.join(cacheDir, readdirSync(cacheDir)[0] ?? '')
   rmSync(file)
   mkdirSync(file)
-  const unit = await cluster.start({ cacheDir })
-  t.strictSame(valuesOf(unit), { POOL: 1 })
-  t.match(await new Promise((resolve) => unit.config.on('problem', resolve)), {
+  const replica = await cluster.start({ cacheDir })
+  t.strictSame(valuesOf(replica), { POOL: 1 })
+  t.match(await new Promise((resolve) => replica.config.on('problem', resolve)), {
     code: 'CACHE_FAILED',
   })
-  await unit.config.close()
+  await replica.config.close()
 })

@@ -15,8 +15,8 @@ import {
   type ConfigOptions,
   type ConfigValues,
 } from '../../../src/client/library/index.js'
-import { openUnit } from '../../../src/client/library/open-config.js'
-import { Service } from '../../../src/client/library/service.js'
+import { openReplica } from '../../../src/client/library/open-config.js'
+import { LibraryProgram } from '../../../src/client/library/service.js'
 import { generateIdentity, sealValue } from '../../../src/client/api/index.js'
 import { Reporter } from '../../../src/client/replica/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
@@ -389,9 +389,9 @@ await t.test('a reporting service counts the requests of its server', async (t) 
   const on = await setup(t)
   on.write('/prod/limit', 10)
   const counted = t.capture(
-    Service.prototype,
+    LibraryProgram.prototype,
     'requests',
-    Reflect.get(Service.prototype, 'requests'),
+    Reflect.get(LibraryProgram.prototype, 'requests'),
   )
   await on.open({ service: 'shop', report: { everyMs: 100 } })
   const server = createServer((_request, response) => response.writeHead(500).end())
@@ -529,7 +529,7 @@ await t.test('a node that is behind the unit is not believed that nothing is sta
   ] as const
   const changeId = harness.activated({ '/prod/b': 2 }, { stages })
   on.cluster.deliver()
-  const unit = await openUnit(
+  const replica = await openReplica(
     {
       cluster: { addresses: on.addresses },
       prefix: '/prod/',
@@ -543,11 +543,11 @@ await t.test('a node that is behind the unit is not believed that nothing is sta
       },
     },
   )
-  t.teardown(() => unit.close({ hasLeft: true }))
+  t.teardown(() => replica.close({ hasLeft: true }))
 
   on.node.status = () => behind
   t.same((await on.client.status()).rollouts, [])
-  const entries = await unit.latestEntries(new AbortController().signal)
+  const entries = await replica.latestEntries(new AbortController().signal)
   t.same(
     entries.flatMap(({ rollout }) => rollout?.changeId ?? []),
     [changeId],

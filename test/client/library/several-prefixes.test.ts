@@ -36,12 +36,12 @@ function seenAt(config: Config, name: string): Set<unknown> {
 for (const upstream of ['a node', 'an edge'] as const) {
   await t.test(`from ${upstream}, a value moves to the shared prefix in one step`, async (t) => {
     const cluster = await open(t, upstream)
-    const unit = await cluster.start()
-    const { config } = unit
+    const replica = await cluster.start()
+    const { config } = replica
     const seen = seenAt(config, 'mail/host')
     cluster.write({ '/prod/blog/POOL': 2 })
     const moved = cluster.write({ ...move, '/prod/blog/HOST': 'mx' })
-    t.strictSame(await cluster.valuesAfterAll(unit), first)
+    t.strictSame(await cluster.valuesAfterAll(replica), first)
     t.equal(config.pathOf('mail/host'), '/prod/shared/mail/host')
     t.strictSame(config.get('mail'), { from: 'shop', host: 'mx' })
     t.match(config.tree(), { POOL: 10, mail: { from: 'shop', host: 'mx' } })
@@ -54,16 +54,16 @@ for (const upstream of ['a node', 'an edge'] as const) {
 
   await t.test(`from ${upstream}, neither prefix takes a name from the other`, async (t) => {
     const cluster = await open(t, upstream)
-    const unit = await cluster.start()
+    const replica = await cluster.start()
     cluster.write({ '/prod/shared/POOL': 99 })
-    t.strictSame(await cluster.valuesAfterAll(unit), first)
-    t.match(unit.config.status.problem?.why, /one name from two prefixes/)
+    t.strictSame(await cluster.valuesAfterAll(replica), first)
+    t.match(replica.config.status.problem?.why, /one name from two prefixes/)
     t.strictSame(valuesOf(await cluster.start()), first, 'a new replica starts')
     cluster.write({ '/prod/shared/ZONE': 'eu' })
     cluster.write({ ZONE: 'us' })
     cluster.write({ POOL: 11, '/prod/shared/ZONE': 'eu-2' })
     const later = { ...first, POOL: 11, ZONE: 'eu-2' }
-    t.strictSame(await cluster.valuesAfterAll(unit), later, 'the older paths can still change')
+    t.strictSame(await cluster.valuesAfterAll(replica), later, 'the older paths can still change')
     t.strictSame(valuesOf(await cluster.start()), later)
   })
 }
@@ -135,14 +135,14 @@ await t.test('a list pages through several prefixes', async (t) => {
 
 await t.test('an own value is not deleted while the shared one is held back', async (t) => {
   const cluster = await open(t, 'an edge')
-  const unit = await cluster.start()
+  const replica = await cluster.start()
   cluster.write({ '/prod/shared/POOL': 99, '/prod/shared/mail/host': 'mx' })
   cluster.write({ 'mail/host': undefined })
-  t.strictSame(await cluster.valuesAfterAll(unit), first)
+  t.strictSame(await cluster.valuesAfterAll(replica), first)
   t.strictSame(valuesOf(await cluster.start()), first)
   cluster.write({ POOL: undefined })
-  t.strictSame(await cluster.valuesAfterAll(unit), { ...first, POOL: 99 })
-  t.equal(unit.config.pathOf('mail/host'), '/prod/shared/mail/host')
+  t.strictSame(await cluster.valuesAfterAll(replica), { ...first, POOL: 99 })
+  t.equal(replica.config.pathOf('mail/host'), '/prod/shared/mail/host')
 })
 
 await t.test('an empty mapping gives way to the folder of another prefix', async (t) => {
@@ -161,6 +161,6 @@ await t.test('after a restore, a name stays with the path that had it first', as
   harness.restore()
   harness.certify()
   const trust = { genesis: encodeCanonical(json(harness.genesis)), restores: harness.restores }
-  const unit = await cluster.start({ prefix, trust, validate: () => undefined })
-  t.strictSame(valuesOf(unit), { PORT: 80, POOL: 11 })
+  const replica = await cluster.start({ prefix, trust, validate: () => undefined })
+  t.strictSame(valuesOf(replica), { PORT: 80, POOL: 11 })
 })

@@ -4,7 +4,7 @@ import { readyMs } from '../../../src/client/replica/comparison/step.js'
 import { failingMsMin } from '../../../src/client/replica/limits.js'
 import type { Turn } from '../../../src/domain/rollouts/index.js'
 import { SimLog } from '../../faults/simulation/units/sim-log.js'
-import { good, testUnit } from './test-unit.js'
+import { good, testReplica } from './test-unit.js'
 
 const compared = 'ab'.repeat(16)
 const order: Turn = { state: 'go', askAgainMs: 0, compared, triesEarlier: true }
@@ -25,7 +25,7 @@ async function replica(earlier = 'good') {
       deliveredAt: () => index,
     })
   const node = { answer: order as Turn | undefined, untilMs: 0 }
-  const shop = testUnit(good, {
+  const shop = testReplica(good, {
     contact: undefined,
     askOrder: () =>
       node.answer ? Promise.resolve(node.answer) : Promise.reject(new Error('down')),

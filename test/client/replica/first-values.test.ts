@@ -32,12 +32,12 @@ for (const via of ['a node', 'an edge']) {
       await until(() => edge.status().ready)
       addresses = [edge.grpcAddress ?? '']
     }
-    const unit = await cluster.start({ ...takesAnything, cluster: { addresses } })
-    t.strictSame(valuesOf(unit), { HOST: 'db', POOL: 5 })
+    const replica = await cluster.start({ ...takesAnything, cluster: { addresses } })
+    t.strictSame(valuesOf(replica), { HOST: 'db', POOL: 5 })
     cluster.write({ LATER: 1 }, staged)
-    t.strictSame(await cluster.valuesAfterAll(unit), { HOST: 'db', POOL: 5 }, 'now it runs')
+    t.strictSame(await cluster.valuesAfterAll(replica), { HOST: 'db', POOL: 5 }, 'now it runs')
     cluster.rollBack(second)
-    t.strictSame(await cluster.valuesAfterAll(unit), { HOST: 'db' })
+    t.strictSame(await cluster.valuesAfterAll(replica), { HOST: 'db' })
   })
 }
 
@@ -45,9 +45,9 @@ await t.test('a restart keeps first values, unless they were rolled back', async
   const cluster = await shopCluster(t)
   const cacheDir = t.testdir()
   const atStart = async (options = {}) => {
-    const unit = await cluster.start({ ...takesAnything, cacheDir, ...options })
-    await unit.config.close()
-    return valuesOf(unit)
+    const replica = await cluster.start({ ...takesAnything, cacheDir, ...options })
+    await replica.config.close()
+    return valuesOf(replica)
   }
   cluster.write({ HOST: 'db' }, stagedFor('1m'))
   const second = cluster.write({ POOL: 5 }, staged)
@@ -62,9 +62,9 @@ await t.test('a restart keeps first values, unless they were rolled back', async
 
 await t.test('a replica that runs on its defaults waits for its stage', async (t) => {
   const cluster = await shopCluster(t)
-  const unit = await cluster.start(takesAnything)
+  const replica = await cluster.start(takesAnything)
   cluster.write({ POOL: 5 }, staged)
-  t.strictSame(await cluster.valuesAfterAll(unit), {})
+  t.strictSame(await cluster.valuesAfterAll(replica), {})
 })
 
 await t.test('a new replica of a running service takes only what it needs to start', async (t) => {
@@ -77,9 +77,9 @@ await t.test('a new replica of a running service takes only what it needs to sta
   const cacheDir = t.testdir()
   const validate = (values: ConfigValues): unknown => values.get('HOST')
   for (const round of ['at first', 'from its cache']) {
-    const unit = await cluster.start({ validate, cacheDir })
-    t.strictSame(await cluster.valuesAfterAll(unit), { POOL: 1, HOST: 'db' }, round)
-    await unit.config.close()
+    const replica = await cluster.start({ validate, cacheDir })
+    t.strictSame(await cluster.valuesAfterAll(replica), { POOL: 1, HOST: 'db' }, round)
+    await replica.config.close()
   }
 })
 

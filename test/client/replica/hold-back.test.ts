@@ -1,5 +1,5 @@
 // @slow
-/** A change that cannot be delivered is left out, in the same way by a running unit and by a new replica. */
+/** A change that cannot be delivered is left out, in the same way by a running replica and by a new one. */
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { generateIdentity } from '../../../src/client/api/index.js'
@@ -81,19 +81,19 @@ for (const [name, steps, gets] of stories) {
 await t.test('the unit names the change once, and has a problem until it is gone', async (t) => {
   const cluster = await shopCluster(t)
   cluster.write(first)
-  const unit = await cluster.start()
+  const replica = await cluster.start()
   const problems: CountersignError[] = []
-  unit.config.on('problem', (error) => problems.push(error))
+  replica.config.on('problem', (error) => problems.push(error))
   const changeId = cluster.write({ PROXY: null })
-  await cluster.valuesAfterAll(unit)
+  await cluster.valuesAfterAll(replica)
   t.strictSame(
     problems.map(({ code, details }) => [code, details['changeId']]),
     [['VALUES_REFUSED', changeId]],
   )
-  t.match(unit.config.status.problem, { kind: 'refused', why: /PROXY/ })
+  t.match(replica.config.status.problem, { kind: 'refused', why: /PROXY/ })
   cluster.rollBack(changeId)
-  await cluster.valuesAfterAll(unit)
-  t.equal(unit.config.status.problem, undefined)
+  await cluster.valuesAfterAll(replica)
+  t.equal(replica.config.status.problem, undefined)
 })
 
 await t.test('a service does not start on what is left without its first values', async (t) => {
@@ -142,17 +142,17 @@ await t.test('a foreign or binary secret is held back, and a wrong identity fail
 await t.test('a unit that gets no receipt keeps its values, and tries again', async (t) => {
   const cluster = await shopCluster(t)
   const firstId = cluster.write(first)
-  const unit = await cluster.start()
+  const replica = await cluster.start()
   const receipt = cluster.node.receipt.bind(cluster.node)
   cluster.node.receipt = (id, how) =>
     id === firstId
       ? Promise.reject(new CountersignError('NOT_CERTIFIED', 'Later.'))
       : receipt(id, how)
   cluster.write({ HOST: 'b', POOL: null })
-  await until(() => unit.config.status.problem !== undefined)
-  t.strictSame(valuesOf(unit), first)
+  await until(() => replica.config.status.problem !== undefined)
+  t.strictSame(valuesOf(replica), first)
   cluster.node.receipt = receipt
-  t.strictSame(await cluster.valuesAfterAll(unit), first)
+  t.strictSame(await cluster.valuesAfterAll(replica), first)
 })
 
 await t.test('an earlier value is believed only by its own receipt', async (t) => {

@@ -4,7 +4,7 @@ import t from 'tap'
 import { encodeCanonical } from '../../../src/core/signing/index.js'
 import type { Ledger } from '../../../src/client/replica/index.js'
 import { json } from '../../support/state-machine/harness.js'
-import { testUnit } from './test-unit.js'
+import { testReplica } from './test-unit.js'
 import { shopCluster } from './units.js'
 
 const restoredAt = 1_000_000_000
@@ -19,7 +19,7 @@ await t.test(
       automaticRollbackUntil: () => Promise.resolve(0),
     }
     const passes = restoredAt + 5
-    const shop = testUnit(
+    const shop = testReplica(
       {
         revision: 9,
         values: [
@@ -54,13 +54,17 @@ await t.test('a program that refuses a restored value keeps the lost one', async
   const { harness } = restored
   harness.restore()
   harness.certify()
-  const unit = await restored.start({
+  const replica = await restored.start({
     cacheDir,
     trust: { genesis: encodeCanonical(json(harness.genesis)), restores: harness.restores },
     validate(values) {
       if (values.get('DB', '') === 'old') throw new Error('That database is gone.')
     },
   })
-  t.strictSame(await restored.valuesAfterAll(unit), { DB: 'new', HOST: 'a' })
-  t.equal(unit.config.status.problem?.revision, restoredAt, 'the nodes hear that it is the restore')
+  t.strictSame(await restored.valuesAfterAll(replica), { DB: 'new', HOST: 'a' })
+  t.equal(
+    replica.config.status.problem?.revision,
+    restoredAt,
+    'the nodes hear that it is the restore',
+  )
 })

@@ -1,4 +1,4 @@
-/** A unit that knows the cluster only from listings, while its disk, its check or the cluster's history fails. */
+/** A replica that knows the cluster only from listings, while its disk, its check or the cluster's history fails. */
 import t from 'tap'
 import { unwrittenEnd } from '../../../src/core/approval/index.js'
 import type { PastWrite } from '../../../src/client/replica/decision/questions.js'
@@ -10,11 +10,14 @@ import {
 } from '../../../src/client/replica/index.js'
 import { lookUpMsMax, retryMs, startLookUps } from '../../../src/client/replica/limits.js'
 import { withReplicas, type AskReplicas } from '../../../src/client/replica/replicas.js'
-import type { UnitOptions } from '../../../src/client/replica/unit.js'
-import { testUnit } from './test-unit.js'
+import type { ReplicaLoopOptions } from '../../../src/client/replica/unit.js'
+import { testReplica } from './test-unit.js'
 
 /** It has listed `old` at `/a` and `/b`, which revision 10 has written. Like an edge, its ledger lists no changes. */
-async function newUnit(options: Partial<UnitOptions> = {}, heldByReplicas: readonly number[] = []) {
+async function newReplica(
+  options: Partial<ReplicaLoopOptions> = {},
+  heldByReplicas: readonly number[] = [],
+) {
   const writes: PastWrite[] = []
   const values = new Map<string, VersionedValue>()
   const answer = <T>(found: T): Promise<T> =>
@@ -32,7 +35,7 @@ async function newUnit(options: Partial<UnitOptions> = {}, heldByReplicas: reado
   }
   const askReplicas: AskReplicas = () =>
     Promise.all(heldByReplicas.map((revision) => ledger.writesOf(String(revision))))
-  const shop = testUnit(undefined, {
+  const shop = testReplica(undefined, {
     ledger: withReplicas(ledger, askReplicas),
     contact: undefined,
     ...options,
@@ -68,8 +71,8 @@ async function newUnit(options: Partial<UnitOptions> = {}, heldByReplicas: reado
   return { ...shop, write, list, endAt, both: () => ['/a', '/b'].map(shop.valueAt) }
 }
 
-async function listingUnit(options: Partial<UnitOptions> = {}) {
-  const shop = await newUnit(options)
+async function listingReplica(options: Partial<ReplicaLoopOptions> = {}) {
+  const shop = await newReplica(options)
   await shop.start(false)
   return shop
 }
@@ -79,7 +82,7 @@ await t.test('a new replica starts although its first look-ups get no answer', a
     [2_500, 'old'],
     [9_000, undefined],
   ] as const) {
-    const shop = await newUnit()
+    const shop = await newReplica()
     await shop.list(20, { '/a': 'bad' })
     shop.world.isDown = true
     const first = shop.start(false).then(() => shop.valueAt('/a'))
@@ -95,7 +98,7 @@ await t.test('behind an edge, its replicas point a new one to a refused deletion
     [[20], ['new', 'old']],
     [[], [undefined, undefined]],
   ] as const) {
-    const shop = await newUnit({}, held)
+    const shop = await newReplica({}, held)
     shop.world.check = (values) =>
       Promise.resolve(values.get('/b') ? null : refusalBy(new Error('no'), values, '/'))
     shop.write(20, { '/b': null })
@@ -108,7 +111,7 @@ await t.test('behind an edge, its replicas point a new one to a refused deletion
 await t.test(
   'a rollback that cannot be written is tried again, and not reported before',
   async (t) => {
-    const shop = await listingUnit()
+    const shop = await listingReplica()
     await shop.list(20, { '/a': 'harmful' })
     Object.assign(shop.world, { rejects: 'old', isBlamed: false })
     await shop.list(30, { '/a': 'old' }, 20)
@@ -120,7 +123,7 @@ await t.test(
 )
 
 await t.test('without the history, it takes no part of a change that it holds back', async (t) => {
-  const shop = await listingUnit()
+  const shop = await listingReplica()
   await shop.list(20, { '/a': 'new', '/b': 'bad' })
   await shop.list(30, { '/b': 'bad' })
   await shop.loseCluster()
@@ -130,7 +133,7 @@ await t.test('without the history, it takes no part of a change that it holds ba
 })
 
 await t.test('a check that breaks lets in no new values', async (t) => {
-  const shop = await listingUnit()
+  const shop = await listingReplica()
   const fault = refusalBy(new Error('no'), new Values(), '/')
   shop.world.check = () => Promise.resolve(fault)
   await shop.list(20, { '/a': 'first' })
@@ -141,7 +144,7 @@ await t.test('a check that breaks lets in no new values', async (t) => {
 })
 
 await t.test('after a rejection, a later change still waits for its turn', async (t) => {
-  const shop = await listingUnit({
+  const shop = await listingReplica({
     askTurn: ({ revision }) =>
       Promise.resolve({ state: revision === 20 ? 'go' : 'stopped', askAgainMs: 1000 }),
   })
@@ -160,7 +163,7 @@ await t.test('after a rejection, a later change still waits for its turn', async
 await t.test(
   'a listing hides no rollback from what it may go back to, however slow its check',
   async (t) => {
-    const shop = await listingUnit()
+    const shop = await listingReplica()
     await shop.list(20, { '/a': 'harmful' })
     const { signal } = new AbortController()
     shop.world.check = () => shop.clock.pause(lookUpMsMax + 1, signal).then(() => null)
@@ -174,7 +177,7 @@ await t.test(
 await t.test(
   'a program that is down after a rejection is reported with the rejected change',
   async (t) => {
-    const shop = await listingUnit()
+    const shop = await listingReplica()
     await shop.list(20, { '/a': 'rejected' })
     shop.unit.runsWith(10, { kind: 'failing', revision: 10, why: 'it is down' })
     await shop.clock.pass(0)
@@ -183,7 +186,7 @@ await t.test(
 )
 
 await t.test('each change that is held back has its own reason', async (t) => {
-  const shop = await listingUnit()
+  const shop = await listingReplica()
   shop.world.check = (values) => {
     const [path] = values.plain().find(([, value]) => value === 'bad') ?? []
     return Promise.resolve(path === undefined ? null : refusalBy(new Error(path), values, '/'))
@@ -194,7 +197,7 @@ await t.test('each change that is held back has its own reason', async (t) => {
 })
 
 await t.test('one rejected change among many is found by one attempt for each', async (t) => {
-  const shop = await listingUnit()
+  const shop = await listingReplica()
   shop.write(20, { '/a': 'rejected' })
   const later = [30, 40, 50, 60, 70, 80]
   for (const revision of later.slice(0, -1)) shop.write(revision, { [`/n${revision}`]: 'new' })
@@ -209,7 +212,7 @@ for (const how of ['on time', 'early'] as const) {
   await t.test(
     `a temporary value ends ${how} although a stopped change has overwritten it`,
     async (t) => {
-      const shop = await listingUnit({
+      const shop = await listingReplica({
         askTurn: ({ revision }) =>
           Promise.resolve({
             state: revision === 20 ? 'go' : 'stopped',
@@ -231,7 +234,7 @@ for (const how of ['on time', 'early'] as const) {
 
 await t.test('a jump of the clock does not move the end of a temporary stand-in', async (t) => {
   for (const jumpMs of [500_000, -500_000]) {
-    const shop = await listingUnit()
+    const shop = await listingReplica()
     await shop.list(20, { '/a': 'temporary' })
     shop.endAt(20, shop.clock.now() + 100_000)
     await shop.list(30, { '/a': 'bad' })

@@ -1,6 +1,6 @@
-/** A real unit with its mirror and reporter, whose program, cluster and clock a test controls. */
+/** A real replica with its mirror and reporter, whose program, cluster and clock a test controls. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
-import { decodeReport, type UnitReport } from '../../../src/core/approval/index.js'
+import { decodeReport, type ReplicaReport } from '../../../src/core/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { SettledEvent } from '../../../src/client/api/follow/index.js'
 import { generateSigner } from '../../../src/core/signing/key-file.js'
@@ -10,16 +10,16 @@ import {
   refusalBy,
   Reporter,
   storedOf,
-  Unit,
-  type Health,
+  Replica,
+  type ProgramHealth,
   type Program,
   type StoredRecord,
 } from '../../../src/client/replica/index.js'
 import { Mirror } from '../../../src/client/replica/mirror.js'
-import type { Clock } from '../../../src/client/replica/time.js'
-import type { UnitOptions } from '../../../src/client/replica/unit.js'
+import type { ReplicaClock } from '../../../src/client/replica/time.js'
+import type { ReplicaLoopOptions } from '../../../src/client/replica/unit.js'
 
-class TestClock implements Clock {
+class TestClock implements ReplicaClock {
   jumpMs = 0
   #now = 1_000_000
   readonly #waits = new Map<() => void, number>()
@@ -83,12 +83,15 @@ export function batchOf(
 }
 
 /** Its check refuses the value `bad`, its program rejects `rejected`, and `cut` cuts it off from the cluster. */
-export function testUnit(
+export function testReplica(
   kept: StoredRecord | undefined,
-  { everyMs = 60_000, ...options }: Partial<UnitOptions> & { readonly everyMs?: number } = {},
+  {
+    everyMs = 60_000,
+    ...options
+  }: Partial<ReplicaLoopOptions> & { readonly everyMs?: number } = {},
 ) {
   const clock = new TestClock()
-  const [reports, problems, used]: [UnitReport[], string[], unknown[]] = [[], [], []]
+  const [reports, problems, used]: [ReplicaReport[], string[], unknown[]] = [[], [], []]
   const world = {
     isDown: false,
     needsValues: false,
@@ -101,7 +104,7 @@ export function testUnit(
     refusal: null as CountersignError | null,
     health: (): unknown => undefined,
     started: Promise.resolve(),
-    state: 'idle' as Health,
+    state: 'idle' as ProgramHealth,
     delays: { delayMs: 0, spreadMs: 0 },
   }
   const valueAt = (path: string): unknown => unit.record.running?.values.get(path)?.value
@@ -126,7 +129,7 @@ export function testUnit(
     hide: (why) => Promise.resolve(why),
     refused: ({ code }) => problems.push(code),
   })
-  const unit: Unit = new Unit({
+  const unit: Replica = new Replica({
     prefix: '/',
     record: recordOf(kept, clock.now()),
     keep: () => undefined,
@@ -182,7 +185,7 @@ export function testUnit(
   const mirror = new Mirror(unit.record.running?.values)
   const receive = (...write: Parameters<typeof batchOf>): void =>
     void mirror.take(batchOf(...write))
-  /** A node says that the unit has caught up. */
+  /** A node says that the replica has caught up. */
   async function confirm(): Promise<void> {
     const snapshot = mirror.take({ kind: 'progress', revision: 0, isSettled: true })
     if (snapshot) void unit.update(snapshot)

@@ -1,16 +1,16 @@
-/** When a unit takes new values, by what the nodes answer. */
+/** When a replica takes new values, by what the nodes answer. */
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { Turn } from '../../../src/domain/rollouts/index.js'
-import { good, testUnit, type batchOf } from './test-unit.js'
+import { good, testReplica, type batchOf } from './test-unit.js'
 
 /** A number is a stop that this delivery may pass. */
 type Answer = Turn['state'] | 'UNREACHABLE' | 'MALFORMED_REQUEST' | number
 
-/** The unit asks once a second, and the last answer repeats. Its program never finishes a restart. */
-async function unitThatHears(answers: readonly Answer[], spreadMs = 0) {
+/** The replica asks once a second, and the last answer repeats. Its program never finishes a restart. */
+async function replicaThatHears(answers: readonly Answer[], spreadMs = 0) {
   let asked = 0
-  const shop = testUnit(good, {
+  const shop = testReplica(good, {
     askTurn() {
       const state = answers[asked++] ?? answers.at(-1) ?? 'go'
       if (state === 'UNREACHABLE' || state === 'MALFORMED_REQUEST')
@@ -59,8 +59,8 @@ for (const [what, answers, seconds, reports] of [
   ['it goes on if nobody ever answers', ['UNREACHABLE'], 10, 'waiting taking'],
   ['it does not wait for an older node', ['MALFORMED_REQUEST'], 0, ''],
 ] as const) {
-  const unit = await unitThatHears(answers)
-  t.same([await unit.secondsFor(3, '/a', 'new'), unit.announced()], [seconds, reports], what)
+  const replica = await replicaThatHears(answers)
+  t.same([await replica.secondsFor(3, '/a', 'new'), replica.announced()], [seconds, reports], what)
 }
 
 await t.test('without a turn, only a rollback is not spread', async (t) => {
@@ -69,8 +69,8 @@ await t.test('without a turn, only a rollback is not spread', async (t) => {
     [{ ...rollback, isEnd: true }, 3],
     [rollback, 0],
   ] as const) {
-    const unit = await unitThatHears(['unknown'], 3000)
-    t.equal(await unit.secondsFor(3, '/a', 'other', marks), seconds)
+    const replica = await replicaThatHears(['unknown'], 3000)
+    t.equal(await replica.secondsFor(3, '/a', 'other', marks), seconds)
   }
 })
 
@@ -81,59 +81,59 @@ await t.test(
       ['wait', 'new'],
       ['stopped', 'good'],
     ] as const) {
-      const unit = await unitThatHears([answer])
-      t.equal(await unit.secondsFor(3, '/a', 'new'), null)
-      await unit.become('failing')
-      t.equal(unit.valueAt('/a'), value)
+      const replica = await replicaThatHears([answer])
+      t.equal(await replica.secondsFor(3, '/a', 'new'), null)
+      await replica.become('failing')
+      t.equal(replica.valueAt('/a'), value)
     }
   },
 )
 
 await t.test('only a rollback interrupts a turn before its verdict', async (t) => {
-  const unit = await unitThatHears(['go'])
-  await unit.secondsFor(3, '/a', 'new')
-  t.equal(await unit.secondsFor(4, '/b', 'new'), null)
-  t.equal(await unit.secondsFor(5, '/a', 'good', rollback), 0)
-  await unit.become('healthy')
-  t.equal(unit.turn(), undefined)
+  const replica = await replicaThatHears(['go'])
+  await replica.secondsFor(3, '/a', 'new')
+  t.equal(await replica.secondsFor(4, '/b', 'new'), null)
+  t.equal(await replica.secondsFor(5, '/a', 'good', rollback), 0)
+  await replica.become('healthy')
+  t.equal(replica.turn(), undefined)
 })
 
 await t.test('a unit leaves the queue when there is nothing to take any more', async (t) => {
-  const unit = await unitThatHears(['stopped'])
-  await unit.secondsFor(3, '/a', 'new')
-  await unit.change(4, '/a', 'good', rollback)
-  t.equal(unit.turn(), undefined)
+  const replica = await replicaThatHears(['stopped'])
+  await replica.secondsFor(3, '/a', 'new')
+  await replica.change(4, '/a', 'good', rollback)
+  t.equal(replica.turn(), undefined)
 })
 
 await t.test('a rollback passes the stop of another change alone, and in its turn', async (t) => {
-  const unit = await unitThatHears(['stopped', 3, 5])
-  await unit.change(3, '/b', 'harmful')
-  await unit.change(4, '/c', 'ordinary')
-  t.equal(await unit.secondsFor(5, '/a', 'old', rollback), 2)
-  t.same(unit.turn(), { state: 'taking', revision: 5, alone: [5] })
-  await unit.become('failing')
-  t.same([unit.valueAt('/b'), unit.valueAt('/c')], [undefined, undefined])
-  t.same([unit.said(), unit.reports.at(-1)?.ahead], [[2], [5]])
+  const replica = await replicaThatHears(['stopped', 3, 5])
+  await replica.change(3, '/b', 'harmful')
+  await replica.change(4, '/c', 'ordinary')
+  t.equal(await replica.secondsFor(5, '/a', 'old', rollback), 2)
+  t.same(replica.turn(), { state: 'taking', revision: 5, alone: [5] })
+  await replica.become('failing')
+  t.same([replica.valueAt('/b'), replica.valueAt('/c')], [undefined, undefined])
+  t.same([replica.said(), replica.reports.at(-1)?.ahead], [[2], [5]])
 })
 
 for (const answer of ['wait', 'stopped'] as const) {
   await t.test(
     `what needs no restart and is urgent passes a queue that says ${answer}`,
     async (t) => {
-      const unit = await unitThatHears([answer, 'UNREACHABLE'])
-      unit.world.inPlace = '/a'
-      await unit.change(3, '/b', 'needs a restart')
+      const replica = await replicaThatHears([answer, 'UNREACHABLE'])
+      replica.world.inPlace = '/a'
+      await replica.change(3, '/b', 'needs a restart')
       t.equal(
-        await unit.secondsFor(4, '/a', 'ordinary'),
+        await replica.secondsFor(4, '/a', 'ordinary'),
         null,
         'it may depend on the earlier change',
       )
-      t.equal(await unit.secondsFor(5, '/a', 'off', rollback), 0)
-      await unit.become('healthy')
-      t.equal(await unit.secondsFor(6, '/a', 'of 3', rollback), null, 'nor may its undoing pass')
-      await unit.clock.pass(120_000)
-      t.equal(unit.valueAt('/b'), undefined, 'the replica keeps its place')
-      t.same([unit.said(), unit.reports.at(-1)?.ahead], [[2], [5]])
+      t.equal(await replica.secondsFor(5, '/a', 'off', rollback), 0)
+      await replica.become('healthy')
+      t.equal(await replica.secondsFor(6, '/a', 'of 3', rollback), null, 'nor may its undoing pass')
+      await replica.clock.pass(120_000)
+      t.equal(replica.valueAt('/b'), undefined, 'the replica keeps its place')
+      t.same([replica.said(), replica.reports.at(-1)?.ahead], [[2], [5]])
     },
   )
 }
@@ -141,10 +141,10 @@ for (const answer of ['wait', 'stopped'] as const) {
 await t.test(
   'a rollback that waits for its turn is stored for a start without the cluster',
   async (t) => {
-    const unit = await unitThatHears(['wait'])
-    await unit.change(3, '/a', 'old', rollback)
-    const restarted = testUnit(unit.kept())
+    const replica = await replicaThatHears(['wait'])
+    await replica.change(3, '/a', 'old', rollback)
+    const restarted = testReplica(replica.kept())
     await restarted.start(false)
-    t.same([unit.used, restarted.used], [['good'], ['old']])
+    t.same([replica.used, restarted.used], [['good'], ['old']])
   },
 )

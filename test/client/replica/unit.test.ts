@@ -1,4 +1,4 @@
-/** Which values a unit runs with, what it stores and what it reports. */
+/** Which values a replica runs with, what it stores and what it reports. */
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
@@ -9,10 +9,10 @@ import {
   type StoredRecord,
 } from '../../../src/client/replica/index.js'
 import { probationMs, retryMs, retryRevertedMs } from '../../../src/client/replica/limits.js'
-import { afterMs, good, testUnit } from './test-unit.js'
+import { afterMs, good, testReplica } from './test-unit.js'
 
 await t.test('a refusal lasts until the rollback, and holds only the bad change', async (t) => {
-  const shop = testUnit(good)
+  const shop = testReplica(good)
   await shop.start()
   await shop.change(3, '/a', 'bad')
   t.same(shop.said(), [2, 'refused', 3])
@@ -24,7 +24,7 @@ await t.test('a refusal lasts until the rollback, and holds only the bad change'
 })
 
 await t.test('a unit without values waits, and refuses only what it was given', async (t) => {
-  const shop = testUnit(undefined, { everyMs: 2_000 })
+  const shop = testReplica(undefined, { everyMs: 2_000 })
   const rollBack = async (revision: number) => {
     shop.receiveRollback(revision, '/a')
     await shop.confirm()
@@ -48,7 +48,7 @@ await t.test('a unit without values waits, and refuses only what it was given', 
 })
 
 await t.test('of several missed changes, the bad one is blamed', async (t) => {
-  const shop = testUnit(good)
+  const shop = testReplica(good)
   shop.receive(3, '/b', 'harmless')
   shop.receive(4, '/a', 'bad')
   shop.receive(5, '/c', 'harmless')
@@ -57,7 +57,7 @@ await t.test('of several missed changes, the bad one is blamed', async (t) => {
 })
 
 await t.test('a change is applied when the program has started with it', async (t) => {
-  const shop = testUnit(good)
+  const shop = testReplica(good)
   await shop.start()
   let done = (): void => undefined
   shop.world.started = new Promise((resolve) => (done = resolve))
@@ -72,7 +72,7 @@ await t.test('a change is applied when the program has started with it', async (
 
 await t.test('each start reports a new run before the service gets values', async (t) => {
   const runs = new Set<unknown>()
-  for (const shop of [testUnit(good), testUnit(good)]) {
+  for (const shop of [testReplica(good), testReplica(good)]) {
     shop.reporter.start()
     await shop.reporter.announced()
     t.same([shop.said(), shop.used], [[2], []])
@@ -82,7 +82,7 @@ await t.test('each start reports a new run before the service gets values', asyn
 })
 
 await t.test('a health check that hangs fails, from the revision at which it began', async (t) => {
-  const shop = testUnit(good, { everyMs: 2_000 })
+  const shop = testReplica(good, { everyMs: 2_000 })
   await shop.start()
   shop.world.health = () => new Promise(() => undefined)
   await shop.clock.pass(4_000)
@@ -96,7 +96,7 @@ await t.test('a health check that hangs fails, from the revision at which it beg
 })
 
 await t.test('refused reports are one problem, and values go on', async (t) => {
-  const shop = testUnit(good, { everyMs: 2_000 })
+  const shop = testReplica(good, { everyMs: 2_000 })
   shop.world.refusal = new CountersignError('MALFORMED_REQUEST', 'too old')
   await shop.start()
   await shop.change(3, '/a', 'new')
@@ -105,7 +105,7 @@ await t.test('refused reports are one problem, and values go on', async (t) => {
 })
 
 await t.test('a change that cuts the unit off is undone, and tried only once more', async (t) => {
-  const shop = testUnit(good)
+  const shop = testReplica(good)
   await shop.start()
   await shop.change(3, '/a', 'cut')
   await shop.clock.pass(2 * afterMs)
@@ -123,7 +123,7 @@ await t.test('a change that cuts the unit off is undone, and tried only once mor
 })
 
 await t.test('if the cluster was only down, the change is taken again unblamed', async (t) => {
-  const shop = testUnit(good)
+  const shop = testReplica(good)
   await shop.start()
   await shop.change(3, '/a', 'new')
   shop.world.isDown = true
@@ -140,23 +140,23 @@ await t.test('if the cluster was only down, the change is taken again unblamed',
 })
 
 await t.test('it goes back, and stays there, across restarts', async (t) => {
-  const first = testUnit(good)
+  const first = testReplica(good)
   await first.start()
   await first.change(3, '/a', 'cut')
-  const second = testUnit(first.kept())
+  const second = testReplica(first.kept())
   await second.start(false)
   t.same([new Set(second.used), second.said()], [new Set(['good']), [2, 'reverted', 3]])
-  const third = testUnit(second.kept())
+  const third = testReplica(second.kept())
   third.receive(3, '/a', 'cut')
   await third.start()
   t.same([third.used, third.said()], [['good'], [2, 'reverted', 3]])
 })
 
 await t.test('it does not take a change again while the cluster is still down', async (t) => {
-  const shop = testUnit(good)
+  const shop = testReplica(good)
   await shop.start()
   await shop.change(3, '/a', 'new')
-  const restarted = testUnit(shop.kept())
+  const restarted = testReplica(shop.kept())
   await shop.loseCluster()
   await shop.unit.wake()
   t.same(shop.used, ['good', 'new', 'good'])
@@ -166,7 +166,7 @@ await t.test('it does not take a change again while the cluster is still down', 
 })
 
 await t.test('two unconfirmed changes are undone together, and the later is blamed', async (t) => {
-  const shop = testUnit(good)
+  const shop = testReplica(good)
   await shop.start()
   await shop.change(3, '/b', 'harmless')
   await shop.change(4, '/a', 'cut')
@@ -184,13 +184,13 @@ await t.test('two unconfirmed changes are undone together, and the later is blam
 })
 
 await t.test('it does not go back from a rollback, also after a restart', async (t) => {
-  const shop = testUnit(good)
+  const shop = testReplica(good)
   await shop.start()
   await shop.change(3, '/a', 'harmful')
   await shop.clock.pass(2 * afterMs)
   shop.receiveRollback(4, '/a', 'good')
   await shop.confirm()
-  const restarted = testUnit(shop.kept())
+  const restarted = testReplica(shop.kept())
   await shop.loseCluster()
   t.same([shop.used, shop.problems], [['good', 'harmful', 'good'], []])
   await restarted.start(false)
@@ -199,7 +199,7 @@ await t.test('it does not go back from a rollback, also after a restart', async 
 
 await t.test('from a change after a rollback it goes back to the restored value', async (t) => {
   for (const isTakenAlone of [true, false]) {
-    const shop = testUnit({ revision: 3, values: [['/a', { value: 'harmful', revision: 3 }]] })
+    const shop = testReplica({ revision: 3, values: [['/a', { value: 'harmful', revision: 3 }]] })
     await shop.start()
     shop.receiveRollback(4, '/a', 'good')
     if (isTakenAlone) await shop.confirm()
@@ -210,7 +210,7 @@ await t.test('from a change after a rollback it goes back to the restored value'
 })
 
 await t.test('a rollback ends the trials of its own paths only', async (t) => {
-  const shop = testUnit({ revision: 3, values: [['/a', { value: 'harmful', revision: 3 }]] })
+  const shop = testReplica({ revision: 3, values: [['/a', { value: 'harmful', revision: 3 }]] })
   await shop.start()
   await shop.change(4, '/a', 'worse')
   await shop.change(5, '/b', 'new')
@@ -222,7 +222,7 @@ await t.test('a rollback ends the trials of its own paths only', async (t) => {
 })
 
 await t.test('a unit that has gone back still reports that it is down', async (t) => {
-  const shop = testUnit(good, { everyMs: 2_000 })
+  const shop = testReplica(good, { everyMs: 2_000 })
   await shop.start()
   await shop.change(3, '/a', 'cut')
   await shop.clock.pass(2 * afterMs)
@@ -232,7 +232,7 @@ await t.test('a unit that has gone back still reports that it is down', async (t
 })
 
 await t.test('a later change passes one that has cut the unit off', async (t) => {
-  const shop = testUnit(good)
+  const shop = testReplica(good)
   await shop.start()
   await shop.change(3, '/a', 'cut')
   await shop.clock.pass(2 * afterMs)
@@ -241,7 +241,7 @@ await t.test('a later change passes one that has cut the unit off', async (t) =>
 })
 
 await t.test('a later change passes a rejected one, which is tried again afterwards', async (t) => {
-  const shop = testUnit(good)
+  const shop = testReplica(good)
   await shop.start()
   await shop.change(3, '/a', 'rejected')
   await shop.change(4, '/b', 'new')
@@ -265,7 +265,7 @@ for (const [name, healthyMs, marks, cached] of [
   ['nor one after the earlier values were rolled back', 0, { isRollback: true }, 'new'],
 ] as const) {
   await t.test(name, async (t) => {
-    const shop = testUnit(good)
+    const shop = testReplica(good)
     await shop.start()
     await shop.change(3, '/a', 'new', marks)
     await shop.clock.pass(healthyMs)
@@ -283,20 +283,20 @@ for (const [name, atMs, value, gets, warns] of [
     const ends: StoredRecord['ends'] = [
       { path: '/a', revision: 2, atMs, earlier: { value, revision: 1 } },
     ]
-    const shop = testUnit({ ...good, ends })
+    const shop = testReplica({ ...good, ends })
     await shop.start(false)
     t.same([shop.used, shop.problems.join().includes('have ended')], [[gets], warns])
   })
 }
 
 await t.test('a listing neither ends a trial nor spares a suspect its next one', async (t) => {
-  const first = testUnit(good)
+  const first = testReplica(good)
   await first.start()
   await first.change(3, '/a', 'cut')
-  const second = testUnit(first.kept())
+  const second = testReplica(first.kept())
   second.receiveListing(3, '/a', 'cut')
   await second.start(false)
-  const third = testUnit(second.kept())
+  const third = testReplica(second.kept())
   third.receiveListing(3, '/a', 'cut')
   await third.start()
   await third.clock.pass(retryRevertedMs)

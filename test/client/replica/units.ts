@@ -1,17 +1,17 @@
-/** Real units that read an environment, as `exec` does, from a node whose history a test writes. */
+/** Real replicas that read an environment, as `exec` does, from a node whose history a test writes. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Test } from 'tap'
 import type { Op } from '../../../src/core/approval/index.js'
 import { LiveConfig } from '../../../src/client/library/config.js'
 import { openConfig, type Config, type ConfigOptions } from '../../../src/client/library/index.js'
 import { generateIdentity, sealValue } from '../../../src/client/api/index.js'
-import { Environments } from '../../../src/daemons/exec/environments.js'
+import { ProgramEnvironments } from '../../../src/daemons/exec/environments.js'
 import { encodeCanonical, type Json } from '../../../src/core/signing/index.js'
 import { upstream } from '../../daemons/edge/upstream.js'
 import { minute, type ProposeFields } from '../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 
-interface Unit {
+interface Replica {
   readonly config: Config
 }
 
@@ -25,7 +25,7 @@ export async function until(isDone: () => boolean): Promise<void> {
   while (!isDone()) await delay(5)
 }
 
-export const valuesOf = ({ config }: Unit): Record<string, Json> =>
+export const valuesOf = ({ config }: Replica): Record<string, Json> =>
   Object.fromEntries([...config.list()].filter(([name]) => !name.startsWith(marker)))
 
 export async function shopCluster(t: Test, level = 15) {
@@ -34,7 +34,7 @@ export async function shopCluster(t: Test, level = 15) {
     by: [{ count: 1, group: 'operators' }],
   } as const
   const harness = new ReceiptHarness({ prod: { bake: { for: '1m' }, rollback } }, level)
-  // A unit also ends a temporary value by its own clock, which must not be ahead of the log's.
+  // A replica also ends a temporary value by its own clock, which must not be ahead of the log's.
   harness.tickTo(Date.now() + 60 * minute)
   const on = await upstream(t, harness)
   const written = new Set<string>()
@@ -90,10 +90,10 @@ export async function shopCluster(t: Test, level = 15) {
       }
       return { identity, seal }
     },
-    async start(options: Partial<ConfigOptions> = {}): Promise<Unit> {
+    async start(options: Partial<ConfigOptions> = {}): Promise<Replica> {
       const { identity } = options
       const service = 'shop'
-      const environments = new Environments({
+      const environments = new ProgramEnvironments({
         prefix,
         command: [],
         inherited: {},
@@ -111,17 +111,17 @@ export async function shopCluster(t: Test, level = 15) {
           environments.of(candidate instanceof LiveConfig ? candidate.stored() : []),
         ...options,
       })
-      // This node calls a receipt late after 50 ms. Without a listener, that would be among the unit's problems.
+      // This node calls a receipt late after 50 ms. Without a listener, that would be among the replica's problems.
       config.on('stale', () => undefined)
       t.teardown(() => config.close())
       return { config }
     },
-    /** Waits until the unit has taken everything, by a further change that nothing holds back. */
-    async valuesAfterAll(unit: Unit): Promise<Record<string, Json>> {
+    /** Waits until the replica has taken everything, by a further change that nothing holds back. */
+    async valuesAfterAll(replica: Replica): Promise<Record<string, Json>> {
       const name = `${marker}${written.size}`
       write({ [name]: true })
-      await until(() => unit.config.get(name, false))
-      return valuesOf(unit)
+      await until(() => replica.config.get(name, false))
+      return valuesOf(replica)
     },
   }
 }

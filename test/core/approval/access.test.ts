@@ -2,7 +2,11 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
-import { findWidenings, registerAfter, type Register } from '../../../src/core/approval/access.js'
+import {
+  findWidenings,
+  registerAfter,
+  type AccessRegister,
+} from '../../../src/core/approval/access.js'
 import type { GovernedDocument } from '../../../src/core/approval/documents/registry.js'
 import { isRestrictedBy, restrictionsAgainst } from '../../../src/core/approval/read-rights.js'
 import { casesOf } from '../../support/property-seed.js'
@@ -42,7 +46,7 @@ const document: fc.Arbitrary<GovernedDocument> = fc.oneof(
   }),
 )
 
-const founding: Register = {
+const founding: AccessRegister = {
   person: (id) => (id === 'shop' ? undefined : person(id)),
   key: () => undefined,
   group: () => undefined,
@@ -50,7 +54,7 @@ const founding: Register = {
   services: new Map(),
 }
 
-function reads(register: Register, id: string, path: string): boolean {
+function reads(register: AccessRegister, id: string, path: string): boolean {
   const caller = register.person(id)?.status === 'active' ? id : null
   return !isRestrictedBy(restrictionsAgainst(register, caller), path)
 }

@@ -4,7 +4,7 @@ import {
   isWeakening,
   type GovernedDocument,
   type Service,
-  type Signal,
+  type Metric,
 } from '../../../src/core/approval/index.js'
 import { isAsWatchful } from '../../../src/core/approval/documents/signal.js'
 import type { Json } from '../../../src/core/signing/index.js'
@@ -12,7 +12,7 @@ import { genesisOf, governed } from './example.js'
 
 const prom = { id: 'prom', kind: 'prometheus', query: 'errors' } as const
 const probe = { id: 'probe', kind: 'push', posters: ['prober', 'tester'] } as const
-const errors: Signal = {
+const errors: Metric = {
   name: 'errors',
   unit: '1/s',
   direction: 'up',
@@ -22,14 +22,14 @@ const errors: Signal = {
   threshold: { milli: 500, of: 3, samples: 5 },
 }
 const { threshold: limit, ...learned } = errors
-const down: Signal = { ...errors, direction: 'down' }
-const withLimit = (more: Partial<NonNullable<Signal['threshold']>>, of = errors): Signal => ({
+const down: Metric = { ...errors, direction: 'down' }
+const withLimit = (more: Partial<NonNullable<Metric['threshold']>>, of = errors): Metric => ({
   ...of,
   threshold: { milli: 500, of: 3, samples: 5, ...more },
 })
 
 /** The first sees less than the second: this way is fine, the other way blinds. */
-const keener: Readonly<Record<string, readonly [Signal, Signal]>> = {
+const keener: Readonly<Record<string, readonly [Metric, Metric]>> = {
   'a lower threshold': [errors, withLimit({ milli: 499 })],
   'a higher one, where less is bad': [down, withLimit({ milli: 501 }, down)],
   'fewer bad samples': [errors, withLimit({ of: 2 })],
@@ -39,7 +39,7 @@ const keener: Readonly<Record<string, readonly [Signal, Signal]>> = {
   'either way is bad': [learned, { ...learned, direction: 'either' }],
 }
 
-const bothBlind: Readonly<Record<string, readonly [Signal, Signal]>> = {
+const bothBlind: Readonly<Record<string, readonly [Metric, Metric]>> = {
   'the other way is bad': [learned, { ...learned, direction: 'down' }],
   'a threshold in the place of what was learned': [learned, { ...learned, threshold: limit! }],
   'one source more or less': [errors, { ...errors, sources: [prom] }],
@@ -74,7 +74,7 @@ const shop: Service = {
   signals: ['errors', 'idle'],
   oneWay: ['/prod/shop/schema'],
 }
-/** `watch`: the signals that a policy watches. */
+/** `watch`: the metrics that a policy watches. */
 const blindsWatch = (watch: readonly string[], document: GovernedDocument): boolean => {
   const rules = [{ id: 'r', paths: ['/prod/**'], bake: { for: '5m', watch } }]
   return isWeakening({
@@ -87,10 +87,10 @@ const blindsWatch = (watch: readonly string[], document: GovernedDocument): bool
     },
   })
 }
-const signalTo = (signal: Signal | 'deleted'): GovernedDocument => ({
+const metricTo = (metric: Metric | 'deleted'): GovernedDocument => ({
   kind: 'signal',
   name: 'errors',
-  value: signal,
+  value: metric,
 })
 const serviceTo = (service: Service | 'deleted'): GovernedDocument => ({
   kind: 'service',
@@ -102,8 +102,8 @@ await t.test('only what a policy watches can be blinded', async (t) => {
   const blinds = (document: GovernedDocument, watch = ['errors']): boolean =>
     blindsWatch(watch, document)
   const raised = withLimit({ milli: 90_000 })
-  t.same([blinds(signalTo(raised)), blinds(signalTo(raised), ['other'])], [true, false])
-  t.same([blinds(signalTo('deleted')), blinds(signalTo(errors))], [true, false])
+  t.same([blinds(metricTo(raised)), blinds(metricTo(raised), ['other'])], [true, false])
+  t.same([blinds(metricTo('deleted')), blinds(metricTo(errors))], [true, false])
   t.notOk(
     blinds({ kind: 'automation', name: 'automation', value: 'off' }),
     'a machine that errs is stopped at once',
@@ -137,7 +137,7 @@ await t.test('no other service takes a signal that is watched', async (t) => {
 
 await t.test('units are a field of their level', async (t) => {
   const units = { total: 'sum', by: 'instance' } as const
-  const evaluate = (sources: Signal['sources'], level?: number) => {
+  const evaluate = (sources: Metric['sources'], level?: number) => {
     const value = { ...errors, sources } as unknown as Json
     const decoded = decodeDocument({ action: 'put', path: '/sys/signals/errors', value }, level)
     return decoded.kind === 'ok' ? 'ok' : decoded.refusal.message

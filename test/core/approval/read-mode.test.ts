@@ -18,8 +18,8 @@ const planOf = (count: number): ReadMode => ({
 })
 
 function isTaken(readMode: ReadMode | undefined): boolean {
-  const unit = { unit: 'shop-1', reads: ['/prod/shop/'], revision: 1 }
-  const units = [{ ...unit, ...(readMode && { readMode }) }]
+  const replica = { unit: 'shop-1', reads: ['/prod/shop/'], revision: 1 }
+  const units = [{ ...replica, ...(readMode && { readMode }) }]
   return decodePlainReport({ everyMs: 2000, units }).kind === 'ok'
 }
 

@@ -60,11 +60,11 @@ await t.test('property: exactly one stage reaches a reader, and it stays reached
 })
 
 await t.test('a share is that share of the units, and each change draws anew', (t) => {
-  const units = Array.from({ length: 10_000 }, (_, n) => ({ unit: `shop-${n}` }))
+  const replicas = Array.from({ length: 10_000 }, (_, n) => ({ unit: `shop-${n}` }))
   const reachedBy = (id: string, percent: number) =>
-    units.filter((unit) => isReached([share(percent), share(100)], 0, id, unit))
+    replicas.filter((replica) => isReached([share(percent), share(100)], 0, id, replica))
   const [one, other] = ['1a', '2b'].map((id) => reachedBy(id.padStart(32, '0'), 10))
-  const both = one?.filter((unit) => other?.includes(unit)) ?? []
+  const both = one?.filter((replica) => other?.includes(replica)) ?? []
   for (const [count, expected] of [
     [one?.length, 1000],
     [other?.length, 1000],

@@ -17,7 +17,7 @@ import {
   type LogAnchor,
   type Message,
   type NodeId,
-  type Output,
+  type RaftOutput,
   type PersistEffect,
   type ProposalOutcome,
   type RaftOptions,
@@ -97,7 +97,7 @@ interface Member {
   stateWork: StateWork[]
   heldState: boolean
   /** The snapshot fetch that the core has requested, until it completes. */
-  fetch: Output['fetchSnapshot']
+  fetch: RaftOutput['fetchSnapshot']
   heldFetches: boolean
   applied: Entry[]
   proposals: ProposalOutcome[]
@@ -347,7 +347,7 @@ export class Group {
     }
   }
 
-  private carryOut(member: Member, output: Output): void {
+  private carryOut(member: Member, output: RaftOutput): void {
     this.post(output.send)
     member.proposals.push(...output.proposals)
     member.reads.push(...output.reads)

@@ -7,7 +7,7 @@ import {
   type Event,
   type LogIndex,
   type Message,
-  type Output,
+  type RaftOutput,
   type RaftOptions,
 } from '../../../src/core/raft/index.js'
 import { bytes, electionTicksMax, optionsOf } from './group.js'
@@ -53,7 +53,7 @@ export class LoneNode {
   }
 
   /** Takes the output. The test completes its write with `persist`. */
-  take(): Output {
+  take(): RaftOutput {
     const output = this.raft.takeOutput()
     if (output?.persist) this.lastToken = output.persist.token
     return (

@@ -1,9 +1,9 @@
 import t from 'tap'
-import type { ChangeKind, Signal } from '../../../src/core/approval/index.js'
+import type { ChangeKind, Metric } from '../../../src/core/approval/index.js'
 import type { Json } from '../../../src/core/signing/index.js'
 import { StateMachineHarness, json } from '../../support/state-machine/harness.js'
 
-const errors: Signal = {
+const errors: Metric = {
   name: 'errors',
   unit: '1/s',
   direction: 'up',

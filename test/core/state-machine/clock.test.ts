@@ -6,7 +6,7 @@ import { limits } from '../../../src/core/approval/index.js'
 import { refusal } from '../../../src/base/errors.js'
 import { remember } from '../../../src/core/state-machine/replay-protection.js'
 import { LogReplay } from '../../../src/domain/queries/audit/log-replay.js'
-import type { Message } from '../../../src/core/state-machine/admit.js'
+import type { AdmittedMessage } from '../../../src/core/state-machine/admit.js'
 import { seenRowId } from '../../../src/core/state-machine/state/records.js'
 import { stateFrom } from '../../../src/core/state-machine/state/restore.js'
 import { detachedDigest, verifyStrict } from '../../../src/core/signing/index.js'
@@ -219,7 +219,7 @@ await t.test('however much is refused, only the latest are remembered longer', (
   const refused = refusal('BODY_INVALID', 'No.')
   const envelope = { type: '', body: new Uint8Array(), signature: new Uint8Array(), keyId: '' }
   const refuse = (index: number, notAfter: number) => {
-    const message = { word: 'propose', body: { notAfter } } as unknown as Message
+    const message = { word: 'propose', body: { notAfter } } as unknown as AdmittedMessage
     remember(
       state,
       { message, messageDigest: `m${index}`, envelope },

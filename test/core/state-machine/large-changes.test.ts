@@ -16,7 +16,7 @@ import {
   encodeDetached,
   verifyStrict,
 } from '../../../src/core/signing/index.js'
-import type { StateWrite } from '../../../src/server/storage/index.js'
+import type { StoreWrite } from '../../../src/server/storage/index.js'
 import { MemoryStateDisk } from '../../support/memory-stores.js'
 import {
   bringFields,
@@ -106,7 +106,7 @@ await t.test(
     )
 
     let machine = start()
-    let unstored: readonly StateWrite[] = []
+    let unstored: readonly StoreWrite[] = []
     const save = async (): Promise<void> => {
       const { writes, saved } = machine.unsaved()
       await store.write([...unstored, ...writes], point)

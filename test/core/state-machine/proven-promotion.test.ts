@@ -1,4 +1,4 @@
-/** Promotions at feature level 15: the nodes' records of units, and the values that a rule excepts. */
+/** Promotions at feature level 15: the nodes' records of replicas, and the values that a rule excepts. */
 import t from 'tap'
 import { limits } from '../../../src/core/approval/index.js'
 import type { Json } from '../../../src/core/signing/index.js'
@@ -18,8 +18,8 @@ function withSource() {
   const harness = promotionHarness()
   const source = approved(harness, { set: { '/staging/a': 1 } })
   harness.tick(second)
-  const say = (node: number, wellMs: number, units?: 'unwell') =>
-    tally(harness, node, source, stood(harness, source, wellMs, units))
+  const say = (node: number, wellMs: number, replicas?: 'unwell') =>
+    tally(harness, node, source, stood(harness, source, wellMs, replicas))
   return { harness, source, say, promote: () => approved(harness, { set: { '/live/a': 1 } }) }
 }
 

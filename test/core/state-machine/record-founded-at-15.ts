@@ -101,8 +101,8 @@ function meetExceptions(harness: AuditHarness): void {
 function meetRecords(harness: AuditHarness): void {
   const source = approved(harness, { set: { '/staging/a': 1 } })
   harness.tick()
-  const say = (node: number, wellMs: number, units?: 'unwell'): string =>
-    outcome(tally(harness, node, source, stood(harness, source, wellMs, units)))
+  const say = (node: number, wellMs: number, replicas?: 'unwell'): string =>
+    outcome(tally(harness, node, source, stood(harness, source, wellMs, replicas)))
   const changeId = approved(harness, { set: { '/live/a': 1 } })
   harness.tick(2 * hour)
   const withheld = stood(harness, source, hour)

@@ -1,5 +1,5 @@
 /**
- * Records test/fixtures/logs/held-at-16.ndjson: a linked change waits until the units of the first one are healthy.
+ * Records test/fixtures/logs/held-at-16.ndjson: a linked change waits until the replicas of the first one are healthy.
  * The format and the rules of recording are those of record-level-1.ts.
  *
  *   npm run build && node dist/test/core/state-machine/record-held-at-16.js

@@ -7,7 +7,7 @@
  */
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { unitReportsTrigger } from '../../../src/core/approval/index.js'
+import { replicaReportsTrigger } from '../../../src/core/approval/index.js'
 import { textOfLog } from './record-level-1.js'
 import {
   json,
@@ -54,7 +54,7 @@ function recordTallies(harness: StateMachineHarness, changeId: string): void {
   for (const node of [1, 2]) tally(harness, node, changeId, { selection })
   harness.tick()
   for (const by of ['detector-1', 'detector-2']) {
-    harness.detect(by, changeId, { trigger: unitReportsTrigger })
+    harness.detect(by, changeId, { trigger: replicaReportsTrigger })
   }
   const recovered = { verdict: 'recovered', harmedAt: harness.now }
   for (const node of [1, 2, 3, 3]) tally(harness, node, changeId, recovered)

@@ -10,7 +10,7 @@ import { pathToFileURL } from 'node:url'
 import { founders, quorum, story } from '../../support/state-machine/audit-harness.js'
 import { breakGlass, emergency } from '../../support/state-machine/emergencies.js'
 import { textOfLog } from './record-level-1.js'
-import { detectors, signalOf, watched } from '../../support/state-machine/watched-changes.js'
+import { detectors, metricOf, watched } from '../../support/state-machine/watched-changes.js'
 import {
   StateMachineHarness,
   day,
@@ -55,8 +55,8 @@ export function recordLevelSix(): string {
 
 /** Detectors blame changes: one alone, two that agree, two that depend on one source, and with automation off. */
 function blamed(harness: StateMachineHarness): void {
-  const signal = { '/sys/signals/errors': signalOf(['metrics', 'probe']) }
-  harness.carry({ by: 'alice', set: signal, kind: 'policy' }, quorum)
+  const metric = { '/sys/signals/errors': metricOf(['metrics', 'probe']) }
+  harness.carry({ by: 'alice', set: metric, kind: 'policy' }, quorum)
   const both = { sources: ['metrics', 'probe'] }
   const first = harness.carry({ by: 'alice', set: { '/watched/a': 1 } }, quorum)
   harness.tick(second)

@@ -17,15 +17,15 @@ import {
   plan,
   stagedHarness,
 } from '../../support/state-machine/staged-changes.js'
-import { signalOf } from '../../support/state-machine/watched-changes.js'
+import { metricOf } from '../../support/state-machine/watched-changes.js'
 import { day, hour, json, minute, second } from '../../support/state-machine/harness.js'
 
 export function recordLevelSeven(): string {
   const harness = stagedHarness(7)
   story(harness)
   harness.tick(hour)
-  const signals = { '/sys/signals/errors': signalOf(['metrics', 'probe']) }
-  harness.carry({ by: 'alice', set: signals, kind: 'policy' }, approvers)
+  const metrics = { '/sys/signals/errors': metricOf(['metrics', 'probe']) }
+  harness.carry({ by: 'alice', set: metrics, kind: 'policy' }, approvers)
 
   const whole = startRollout(harness)
   harness.tick(second)

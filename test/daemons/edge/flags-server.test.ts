@@ -5,7 +5,7 @@ import { timeSlices } from '../../../src/base/time-slices.js'
 import type { Json } from '../../../src/core/signing/index.js'
 import type { WrittenPath } from '../../../src/core/state-machine/index.js'
 import { createFlagsServer } from '../../../src/daemons/edge/flags-server.js'
-import { View } from '../../../src/daemons/edge/view.js'
+import { EdgeView } from '../../../src/daemons/edge/view.js'
 import { eventsOf, flagWith, forGlobexAnd } from '../../support/flags.js'
 
 const shop = 'https://shop.example.com'
@@ -18,9 +18,9 @@ function contentOf(value: Json | undefined): WrittenPath['content'] {
 }
 
 async function openEdge(t: Test, connectionsMax = 100, origins = [shop]) {
-  const view = new View([])
+  const view = new EdgeView([])
   const flags = createFlagsServer({
-    replica: { view, requireComplete: () => undefined },
+    edgeData: { view, requireComplete: () => undefined },
     origins,
     isReady: () => true,
     connectionsMax,

@@ -1,7 +1,7 @@
 // @slow
-/** Reports of units through real edges and chains of them, up to the registry of a node. */
+/** Reports of replicas through real edges and chains of them, up to the registry of a node. */
 import t, { type Test } from 'tap'
-import type { UnitReport } from '../../../src/core/approval/index.js'
+import type { ReplicaReport } from '../../../src/core/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import { composeReport, connect, sign } from '../../../src/client/api/index.js'
 import type { EdgeOptions } from '../../../src/daemons/edge/index.js'
@@ -12,7 +12,7 @@ import { until } from '../../support/in-process-cluster.js'
 import { signerOf } from '../../support/state-machine/harness.js'
 import { edgeBelow, upstream, type EdgeHarness } from './upstream.js'
 
-const unitOf = (unit: string, fields: Partial<UnitReport> = {}): UnitReport => ({
+const replicaOf = (unit: string, fields: Partial<ReplicaReport> = {}): ReplicaReport => ({
   unit,
   reads: ['/prod/'],
   revision: 1,
@@ -61,10 +61,10 @@ async function reporting(t: Test) {
         passedMs += 250
         return holds()
       }),
-    signed: (person: string, unit: string) => {
+    signed: (person: string, replica: string) => {
       const signer = signerOf(person)
       const head = { clusterId, person, keyId: signer.keyId, source: 'ab'.repeat(16), at: wallMs() }
-      const report = composeReport({ ...head, everyMs: 2000, units: [unitOf(unit)] })
+      const report = composeReport({ ...head, everyMs: 2000, units: [replicaOf(replica)] })
       return { envelope: sign(report, signer).envelope }
     },
   }
@@ -77,8 +77,8 @@ function clientOf(t: Test, { edge }: EdgeHarness) {
   return client
 }
 
-async function post({ edge }: EdgeHarness, unit: UnitReport): Promise<unknown> {
-  const body = JSON.stringify({ everyMs: 2000, units: [unit] })
+async function post({ edge }: EdgeHarness, replica: ReplicaReport): Promise<unknown> {
+  const body = JSON.stringify({ everyMs: 2000, units: [replica] })
   const answer = await fetch(`${edge.url}/reports`, { method: 'POST', body })
   return answer.ok ? answer.status : ((await answer.json()) as { error: unknown }).error
 }
@@ -92,8 +92,8 @@ await t.test('each edge of a chain signs for its own units, in its own name', as
   const keyless = await edge({ join: [upper.edge.grpcAddress ?? ''] })
   const lower = await edge({ join: [keyless.edge.grpcAddress ?? ''], ...as('bob') })
   const problem = { kind: 'refused', revision: 2, why: 'too large' } as const
-  t.equal(await post(upper, unitOf('a')), 204)
-  t.equal(await post(lower, unitOf('b', { problem })), 204)
+  t.equal(await post(upper, replicaOf('a')), 204)
+  t.equal(await post(lower, replicaOf('b', { problem })), 204)
   await clientOf(t, lower).report(signed('carol', 'c'))
   await clientOf(t, keyless).report(signed('carol', 'd'))
   await until(() => known().length === 4)
@@ -113,10 +113,10 @@ await t.test('a node finds the unit that asks for its turn through a chain of ed
   const upper = await edge(as('alice'))
   const lower = await edge({ join: [upper.edge.grpcAddress ?? ''], ...as('bob') })
   await passUntil(isComplete)
-  await post(lower, unitOf('a'))
+  await post(lower, replicaOf('a'))
   await until(() => known().length === 1)
   const question = {
-    ...unitOf('a'),
+    ...replicaOf('a'),
     person: '',
     relay: '',
     running: 1,
@@ -130,7 +130,7 @@ await t.test('a node finds the unit that asks for its turn through a chain of ed
 await t.test('an edge reports silence, and named readers that do not report', async (t) => {
   const { edge, as, known, passUntil } = await reporting(t)
   const below = await edge(as('alice'))
-  await post(below, unitOf('a'))
+  await post(below, replicaOf('a'))
   await below.get('/config/prod/?unit=b')
   await passUntil(() => known().length === 2 && known()[0]?.problem !== undefined)
   t.match(known(), [{ unit: 'a', problem: { kind: 'silent' } }, { unit: 'b' }])
@@ -140,9 +140,9 @@ await t.test('an edge reports silence, and named readers that do not report', as
 await t.test('an edge that stops sends its last news', async (t) => {
   const { edge, as, known } = await reporting(t)
   const below = await edge(as('alice'))
-  await post(below, unitOf('a'))
+  await post(below, replicaOf('a'))
   await until(() => known().length === 1)
-  await post(below, unitOf('a', { presence: 'left' }))
+  await post(below, replicaOf('a', { presence: 'left' }))
   await below.edge.stop()
   await until(() => known()[0]?.presence === 'left')
   t.match(known(), [{ unit: 'a', presence: 'left' }])
@@ -156,7 +156,7 @@ await t.test('an edge that cannot report says why', async (t) => {
   ] as const) {
     const below = await edge(options)
     const problem = { code: 'REPORT_UNSIGNED', message }
-    t.match(await post(below, unitOf('a')), problem)
+    t.match(await post(below, replicaOf('a')), problem)
     t.match(below.edge.status().reports, { units: 0, refused: 1, problem })
     t.match(await metricsOf(below), /^countersign_edge_reporting 0$/m)
   }
@@ -164,14 +164,14 @@ await t.test('an edge that cannot report says why', async (t) => {
   const said: string[] = []
   const reportsRefused = ({ code }: { readonly code: string }) => said.push(code)
   const refused = await edge({ ...as('alice'), join: [older], reportsRefused })
-  await post(refused, unitOf('a'))
+  await post(refused, replicaOf('a'))
   await until(() => said.length > 0)
   t.match(refused.edge.status().reports, { units: 1, problem: { code: said[0] } })
 
   const gone = await upstream(t)
   await gone.apis[0]?.stop()
   const empty = await start({ ...as('alice'), join: [gone.address] })
-  t.match(await post(empty, unitOf('a')), { code: 'NODE_STARTING', retryable: true })
+  t.match(await post(empty, replicaOf('a')), { code: 'NODE_STARTING', retryable: true })
   const body = JSON.stringify(envelopeToJson(signed('carol', 'c').envelope))
   const answer = await fetch(`${empty.edge.url}/reports`, { method: 'POST', body })
   t.match(await answer.json(), { error: { code: 'NODE_STARTING' } })

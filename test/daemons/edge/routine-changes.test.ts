@@ -6,7 +6,7 @@ import t from 'tap'
 import { Proofs } from '../../../src/client/api/proofs.js'
 import { ProvenCursor } from '../../../src/client/api/proven-cursor.js'
 import { withDelivery } from '../../../src/daemons/edge/rollouts.js'
-import { View } from '../../../src/daemons/edge/view.js'
+import { EdgeView } from '../../../src/daemons/edge/view.js'
 import { encodeCanonical } from '../../../src/core/signing/index.js'
 import {
   chosen,
@@ -89,7 +89,7 @@ const inCanary = { unit: 'one', labels: [{ name: 'canary', value: 'yes' }] }
 async function follow(harness: ReceiptHarness): Promise<void> {
   harness.certify()
   const { machine } = harness
-  const [proofs, edge] = [proofsOf(harness), new View([])]
+  const [proofs, edge] = [proofsOf(harness), new EdgeView([])]
   for (const audience of ['every-stage', inCanary, undefined] as const) {
     const isEdge = audience === 'every-stage'
     const cursor = new ProvenCursor(1, '/', proofs, isEdge)

@@ -4,7 +4,7 @@ import { deepStrictEqual, ok } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'
 import { withDelivery } from '../../../src/daemons/edge/rollouts.js'
-import { View } from '../../../src/daemons/edge/view.js'
+import { EdgeView } from '../../../src/daemons/edge/view.js'
 import type { WatchBatch } from '../../../src/server/node/ports/index.js'
 import type { JsonObject } from '../../../src/core/signing/index.js'
 import { batchesOf, isFor } from '../../../src/domain/queries/values/watch.js'
@@ -13,7 +13,7 @@ import type { Machine } from '../../../src/domain/queries/machine.js'
 import type { Applied } from '../../../src/core/state-machine/index.js'
 import { casesOf } from '../../support/property-seed.js'
 import { play, scripts, viewers } from '../../support/state-machine/rollout-stories.js'
-import { stagedHarness, units } from '../../support/state-machine/staged-changes.js'
+import { stagedHarness, replicas } from '../../support/state-machine/staged-changes.js'
 import { tally } from '../../support/state-machine/tallies.js'
 import { watched } from '../../support/state-machine/watched-changes.js'
 
@@ -27,14 +27,14 @@ const sent = ({ revision, at, changeId, written }: WatchBatch): WatchBatch => ({
 })
 
 /** A receipt that is made now proves the change's delivery so far. */
-const take = (view: View, { reads }: Machine, batch: WatchBatch) => {
+const take = (view: EdgeView, { reads }: Machine, batch: WatchBatch) => {
   const delivery = reads.delivered(batch.changeId)?.delivery
   return view.apply(withDelivery(sent(batch), delivery?.stages && delivery))
 }
 
 const waiting = { ...watched, bake: { ...watched.bake, reports: { from: ['oncall'] } } }
 const names = fc.subarray(
-  units.slice(0, 6).map(({ unit }) => unit),
+  replicas.slice(0, 6).map(({ unit }) => unit),
   { maxLength: 2 },
 )
 const selections = fc.record({ cutPpm: fc.constantFrom(0, 50_000, 100_000), units: names })
@@ -66,10 +66,12 @@ function begin({ script, isSeeded, says }: Story) {
   return { harness, machine: harness.machine, tell }
 }
 
-const caughtUp = (view: View, ...args: Parameters<View['catchUp']>): readonly WatchBatch[] =>
-  [...view.catchUp(...args)].flat().map(sent)
+const caughtUp = (
+  view: EdgeView,
+  ...args: Parameters<EdgeView['catchUp']>
+): readonly WatchBatch[] => [...view.catchUp(...args)].flat().map(sent)
 
-function listed(view: View, viewer: Viewer | undefined) {
+function listed(view: EdgeView, viewer: Viewer | undefined) {
   return view.list('/prod/', page, viewer).map((entry) => {
     const rollout = view.rolloutAt(entry.path)
     return { ...entry, ...(rollout && { rollout }) }
@@ -82,7 +84,7 @@ await t.test('property: an edge and one below it give what a node gives', (t) =>
   fc.assert(
     fc.property(stories, (story) => {
       const { harness, machine, tell } = begin(story)
-      const upper = new View([])
+      const upper = new EdgeView([])
       for (const batch of machine.writtenSince(0, '/', 'every-stage')) take(upper, machine, batch)
       const middle = harness.index
       tell(({ events }) => {
@@ -100,7 +102,7 @@ await t.test('property: an edge and one below it give what a node gives', (t) =>
           stagedReads += entries.filter(({ rollout }) => rollout !== undefined).length
         }
       })
-      const lower = new View([])
+      const lower = new EdgeView([])
       for (const batch of caughtUp(upper, 0, '/', 'every-stage')) take(lower, machine, batch)
       for (const viewer of viewers) {
         deepStrictEqual(listed(lower, viewer), machine.reads.list('/prod/', page, viewer))
@@ -128,7 +130,7 @@ await t.test('property: after missed steps, a reader gets a change once and neve
     fc.property(stories, fc.infiniteStream(fc.boolean()), (story, isOlder) => {
       const { machine, tell } = begin(story)
       tell(() => undefined)
-      const view = new View([])
+      const view = new EdgeView([])
       for (const batch of machine.writtenSince(0, '/', 'every-stage')) {
         if (isFor(batch, undefined) || isOlder.next().value !== true) take(view, machine, batch)
         else missed += 1

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { View } from '../../../src/daemons/edge/view.js'
+import { EdgeView } from '../../../src/daemons/edge/view.js'
 import type { WatchBatch } from '../../../src/server/node/ports/index.js'
 import type { Json } from '../../../src/core/signing/index.js'
 
@@ -15,11 +15,11 @@ function batch(revision: number, set: Readonly<Record<string, Json | undefined>>
   return { revision, at: 0, changeId: String(revision), written }
 }
 
-const pathsOf = (view: View, prefix: string, limit = 100, after?: string) =>
+const pathsOf = (view: EdgeView, prefix: string, limit = 100, after?: string) =>
   view.list(prefix, { limit, ...(after !== undefined && { after }) }).map(({ path }) => path)
 
 await t.test('lists', (t) => {
-  const view = new View([['/sys/a', 1]])
+  const view = new EdgeView([['/sys/a', 1]])
   view.apply(batch(2, { '/b/2': 1, '/b': 1, '/a': 1, '/b/1': 1, '/bb': 1, '/b-': 1 }))
   const cases: readonly (readonly [readonly string[], readonly string[]])[] = [
     [pathsOf(view, '/'), ['/a', '/b', '/b-', '/b/1', '/b/2', '/bb', '/sys/a']],
@@ -41,7 +41,7 @@ await t.test('lists', (t) => {
 })
 
 await t.test('what was kept back undoes nothing that came later', (t) => {
-  const view = new View([])
+  const view = new EdgeView([])
   view.apply(batch(3, { '/a': 3, '/gone': 3 }))
   view.apply(batch(7, { '/a': 7, '/gone': undefined }))
   const late = view.apply(batch(5, { '/a': 5, '/b': 5, '/gone': 5 }))
@@ -60,7 +60,7 @@ await t.test('what was kept back undoes nothing that came later', (t) => {
 })
 
 await t.test('a change that was taken back wrote twice', (t) => {
-  const view = new View([['/sys/a', 1]])
+  const view = new EdgeView([['/sys/a', 1]])
   view.apply({ ...batch(2, { '/a': 1, '/b': 1 }), changeId: 'change' })
   view.apply(batch(3, { '/c': 1 }))
   view.apply({ ...batch(4, { '/a': undefined }), changeId: 'change' })
@@ -70,7 +70,7 @@ await t.test('a change that was taken back wrote twice', (t) => {
 })
 
 await t.test('a receipt from before a restore tells more than what stands', (t) => {
-  const view = new View([])
+  const view = new EdgeView([])
   const told = [['one', ['/closed/a', '/b']]] as const
   const content = { kind: 'value', value: 1 } as const
   const entry = { path: '/b', content, createRevision: 5, modRevision: 5, changeId: 'one' }

@@ -2,7 +2,10 @@ import t from 'tap'
 import { markSealed } from '../../../src/client/api/secrets/sealed-mark.js'
 import { generateIdentity, sealJson, sealValue } from '../../../src/client/api/index.js'
 import { canRunCode } from '../../../src/domain/formats/settings/code-names.js'
-import { Environments, type EnvironmentOptions } from '../../../src/daemons/exec/environments.js'
+import {
+  ProgramEnvironments,
+  type EnvironmentOptions,
+} from '../../../src/daemons/exec/environments.js'
 import { variableBytesMax } from '../../../src/domain/formats/settings/deliver.js'
 import type { Json } from '../../../src/core/signing/index.js'
 
@@ -13,7 +16,7 @@ async function of(
   options: Partial<EnvironmentOptions> = {},
 ): Promise<Record<string, string>> {
   const given = Object.entries(values).map(([name, value]) => [`/p/${name}`, value] as const)
-  return Object.fromEntries(await new Environments({ ...usual, ...options }).of(given))
+  return Object.fromEntries(await new ProgramEnvironments({ ...usual, ...options }).of(given))
 }
 
 await t.test('settings replace inherited variables, and the identity is not named', async (t) => {
@@ -22,7 +25,7 @@ await t.test('settings replace inherited variables, and the identity is not name
 })
 
 await t.test('an environment is made again only if a path or a value differs', async (t) => {
-  const environments = new Environments(usual)
+  const environments = new ProgramEnvironments(usual)
   const make = (values: Record<string, Json>) => environments.of(Object.entries(values))
   t.equal(await make({ '/p/A': 1 }), await make({ '/p/A': 1 }))
   t.strictSame(Object.fromEntries(await make({ '/p/A': 2 })), { A: '2' })

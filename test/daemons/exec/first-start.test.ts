@@ -13,7 +13,7 @@ function staged(path: string): EntryView {
   return { ...entry(path), rollout: { changeId, modRevision: 5, stage: 0, stages: 2, share: 10 } }
 }
 
-/** The unit holds `/a`. */
+/** The replica holds `/a`. */
 function waits(entries: readonly EntryView[], fields: Partial<Adoption> = {}): Promise<boolean> {
   const adoption: Adoption = {
     changeId,
@@ -27,11 +27,11 @@ function waits(entries: readonly EntryView[], fields: Partial<Adoption> = {}): P
     isComplete: false,
     ...fields,
   }
-  const unit = {
+  const replica = {
     latestEntries: () => Promise.resolve(entries),
     adoptions: () => Promise.resolve([adoption]),
   }
-  return expectsMoreValues(unit, new Map([['/a', 1]]), new AbortController().signal)
+  return expectsMoreValues(replica, new Map([['/a', 1]]), new AbortController().signal)
 }
 
 await t.test('a first start waits only for values that may be about to come', async (t) => {

@@ -8,10 +8,10 @@ import { homedir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import { decodeReport, type UnitReport } from '../../../src/core/approval/index.js'
+import { decodeReport, type ReplicaReport } from '../../../src/core/approval/index.js'
 import type { CountersignClient, WatchEvent } from '../../../src/client/api/index.js'
 import { isForeign, isMark } from '../../../src/daemons/file-marks.js'
-import { Memory } from '../../../src/daemons/file-agent/memory.js'
+import { AgentMemory } from '../../../src/daemons/file-agent/memory.js'
 import { putBack, putInPlace } from '../../../src/daemons/file-agent/put-in-place.js'
 import { commonPrefix, readPlan } from '../../../src/daemons/file-agent/read-plan.js'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
@@ -182,7 +182,7 @@ await t.test('an agent that ends in the middle begins with the previous files', 
   const { at, read, agent } = await shop(t)
   await agent(standing(1), '--once')
   const plan = await readPlan(at('shop.yaml'))
-  const memory = await Memory.open(plan.memory, ['x'])
+  const memory = await AgentMemory.open(plan.memory, ['x'])
   const configuration = { revision, values: new Map<string, Json>([['/shop/a', 2]]) }
   const run = () => Promise.reject(new Error('power cut'))
   await t.rejects(
@@ -190,7 +190,7 @@ await t.test('an agent that ends in the middle begins with the previous files', 
     /power cut/,
   )
   t.equal(await read(), 'a = 2\n')
-  await putBack(await Memory.open(plan.memory, ['another cluster']))
+  await putBack(await AgentMemory.open(plan.memory, ['another cluster']))
   t.equal(await read(), 'a = 1\n')
 })
 
@@ -202,14 +202,14 @@ await t.test('after a sudden end and an emptied folder the previous files come b
   await agent(standing(1), '--once', '--no-reload')
   const killed = async (value: Json): Promise<void> => {
     const plan = await readPlan(at('shop.yaml'))
-    const memory = await Memory.open(plan.memory, ['x'])
+    const memory = await AgentMemory.open(plan.memory, ['x'])
     const run = () => Promise.reject(new Error('killed'))
     const configuration = { revision, values: new Map([['/shop/a', value]]), secrets: new Map() }
     await t.rejects(putInPlace({ plan, memory, run }, configuration), /killed/)
   }
   const putBackAfterStart = async () => {
     await rm(at('run'), { recursive: true })
-    await putBack(await Memory.open(at('shop.yaml.memory'), ['x']))
+    await putBack(await AgentMemory.open(at('shop.yaml.memory'), ['x']))
     t.equal(await readFile(to, 'utf8'), 'a = 1\n')
     t.equal((await stat(to)).mode & 0o777, 0o600, 'for the same eyes')
   }
@@ -317,7 +317,7 @@ await t.test('a memory that cannot be written does not bring old values back', a
   const { at, read, agent } = await shop(t, 'memory: m/')
   await agent(standing(1), '--once')
   const plan = await readPlan(at('shop.yaml'))
-  const memory = await Memory.open(plan.memory, ['x'])
+  const memory = await AgentMemory.open(plan.memory, ['x'])
   await rm(at('m'), { recursive: true })
   await writeFile(at('m'), 'no folder')
   await agent(standing(2), '--once')
@@ -414,7 +414,7 @@ await t.test('it watches no more than its templates read', (t) => {
 
 /** A cluster that notes the reports that it gets. */
 function hearing(client: CountersignClient) {
-  const reports: UnitReport[] = []
+  const reports: ReplicaReport[] = []
   let heard = (): void => undefined
   const report: CountersignClient['report'] = (sent) => {
     const decoded = 'envelope' in sent ? decodeReport(sent.envelope) : null
@@ -422,7 +422,7 @@ function hearing(client: CountersignClient) {
     heard()
     return Promise.resolve()
   }
-  async function until(isIt: (last: UnitReport) => boolean): Promise<void> {
+  async function until(isIt: (last: ReplicaReport) => boolean): Promise<void> {
     while (!reports.slice(-1).some(isIt)) await new Promise<void>((resolve) => (heard = resolve))
   }
   const turn: CountersignClient['turn'] = () => Promise.resolve({ state: 'go', askAgainMs: 0 })

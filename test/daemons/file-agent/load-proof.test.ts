@@ -5,7 +5,7 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { LoadProof } from '../../../src/daemons/file-agent/load-proof.js'
-import { readPlan, type Plan } from '../../../src/daemons/file-agent/read-plan.js'
+import { readPlan, type AgentPlan } from '../../../src/daemons/file-agent/read-plan.js'
 import { contentOf, renderFiles } from '../../../src/daemons/file-agent/render-files.js'
 import {
   blankStamp,
@@ -16,7 +16,7 @@ import {
 
 const stampKey = Buffer.alloc(32, 1)
 
-function planIn(t: Test, template = '{{ stamp }}'): Promise<Plan> {
+function planIn(t: Test, template = '{{ stamp }}'): Promise<AgentPlan> {
   const files = [
     { template: 'template', to: 'conf' },
     { from: '/shop/a', to: 'a' },
@@ -27,7 +27,7 @@ function planIn(t: Test, template = '{{ stamp }}'): Promise<Plan> {
   )
 }
 
-function render(plan: Plan, a: string, unread = ''): readonly Buffer[] {
+function render(plan: AgentPlan, a: string, unread = ''): readonly Buffer[] {
   const values = new Map(Object.entries({ '/shop/a': a, '/shop/unread': unread }))
   return renderFiles(plan, { values, secrets: new Map() }).map(contentOf)
 }

@@ -2,7 +2,7 @@
 import { chmod, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { Memory } from '../../../src/daemons/file-agent/memory.js'
+import { AgentMemory } from '../../../src/daemons/file-agent/memory.js'
 import { putInPlace } from '../../../src/daemons/file-agent/put-in-place.js'
 import { readPlan } from '../../../src/daemons/file-agent/read-plan.js'
 import { renderFiles } from '../../../src/daemons/file-agent/render-files.js'
@@ -17,7 +17,7 @@ async function agentOf(t: Test, files: string) {
   })
   const at = (name: string) => path.join(folder, name)
   const plan = await readPlan(at('plan.yaml'))
-  const memory = await Memory.open(plan.memory, ['x'])
+  const memory = await AgentMemory.open(plan.memory, ['x'])
   return {
     at,
     modeOf: async (name: string) => (await stat(at(name))).mode & 0o777,
@@ -93,7 +93,11 @@ await t.test('the check gets the real secret, which stays in no message or folde
     'plan.yaml': `service: app\nfiles: [{from: /app/key, to: key}]\ncheck: {name: lint, run: [sh, ${t.testdirName}/lint]}`,
   })
   const plan = await readPlan(path.join(folder, 'plan.yaml'))
-  const options = { plan, memory: await Memory.open(plan.memory, ['x']), variables: process.env }
+  const options = {
+    plan,
+    memory: await AgentMemory.open(plan.memory, ['x']),
+    variables: process.env,
+  }
   const values = new Map([['/app/key', 'tiger']])
   const files = renderFiles(plan, { values, secrets: new Map([['/app/key', { kind: 'opened' }]]) })
   t.has(plan.check && (await new Validator(plan.check, options).objectTo(files, values)), {

@@ -15,7 +15,7 @@ import {
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { removeDrafts, replaceFile, replaceWithDraft } from '../../../src/base/replace-file.js'
-import { Memory } from '../../../src/daemons/file-agent/memory.js'
+import { AgentMemory } from '../../../src/daemons/file-agent/memory.js'
 import { placeFile } from '../../../src/daemons/file-agent/place-file.js'
 import { putBack } from '../../../src/daemons/file-agent/put-in-place.js'
 
@@ -135,7 +135,7 @@ await t.test('a link to a missing file stays, also when the file is removed agai
   await symlink('real', at('link'))
   await placeFile(at('link'), content)
   t.strictSame(await readFile(at('real')), content)
-  const memory = await Memory.open(at('memory'), [])
+  const memory = await AgentMemory.open(at('memory'), [])
   await memory.keepFormer([{ to: at('link'), bytes: null, mode: undefined }])
   await putBack(memory)
   t.equal(await readlink(at('link')), 'real')
@@ -146,7 +146,7 @@ await t.test('a pipe is neither read nor replaced', async (t) => {
   const pipe = folderOf(t)('pipe')
   execFileSync('mkfifo', [pipe])
   await t.rejects(placeFile(pipe, content), /not a regular file/)
-  const memory = await Memory.open(pipe, [])
+  const memory = await AgentMemory.open(pipe, [])
   t.equal(memory.loss, 'cannot be read')
   await memory.keepFormer([])
   t.ok((await lstat(pipe)).isFIFO())
@@ -154,8 +154,8 @@ await t.test('a pipe is neither read nor replaced', async (t) => {
 
 await t.test('the memory gives a binary file back byte for byte', async (t) => {
   const at = folderOf(t)
-  const memory = await Memory.open(at('memory'), [])
+  const memory = await AgentMemory.open(at('memory'), [])
   memory.learnTaken([{ to: 'key', text: '', bytes: content, hasSecret: true }])
   await memory.keep()
-  t.strictSame((await Memory.open(at('memory'), [])).taken('key'), content)
+  t.strictSame((await AgentMemory.open(at('memory'), [])).taken('key'), content)
 })

@@ -3,7 +3,7 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { readFile, writeFile } from 'node:fs/promises'
 import { markSealed, sealedIn } from '../../../src/client/api/secrets/sealed-mark.js'
-import { Memory } from '../../../src/daemons/file-agent/memory.js'
+import { AgentMemory } from '../../../src/daemons/file-agent/memory.js'
 import { readPlan } from '../../../src/daemons/file-agent/read-plan.js'
 import { openValues, renderFiles } from '../../../src/daemons/file-agent/render-files.js'
 import type { Json } from '../../../src/core/signing/index.js'
@@ -71,10 +71,10 @@ await t.test(
   async (t) => {
     const file = path.join(t.testdir(), 'memory.json')
     const sealedPaths = async (): Promise<string[]> =>
-      [...((await Memory.open(file, [])).configuration?.values ?? [])].flatMap(([at, value]) =>
-        sealedIn(value) ? at : [],
+      [...((await AgentMemory.open(file, [])).configuration?.values ?? [])].flatMap(
+        ([at, value]) => (sealedIn(value) ? at : []),
       )
-    const memory = await Memory.open(file, [])
+    const memory = await AgentMemory.open(file, [])
     memory.learn({ revision: 1, values })
     await memory.keep()
     t.strictSame(await sealedPaths(), ['/keys/a'])

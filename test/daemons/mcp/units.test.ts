@@ -1,5 +1,5 @@
 // @integration
-/** What `explain_change` and `explain_incident` say of the units that run a change. */
+/** What `explain_change` and `explain_incident` say of the replicas that run a change. */
 import path from 'node:path'
 import { Readable } from 'node:stream'
 import t from 'tap'
@@ -22,7 +22,7 @@ for (const person of ['bob', 'carol']) await asPerson(`approve ${change} --as ${
 
 type Answer = Readonly<Record<string, unknown>>
 
-/** Without `heard`, the node is too old to know units. */
+/** Without `heard`, the node is too old to know replicas. */
 async function call(
   name: string,
   heard?: Adoption,

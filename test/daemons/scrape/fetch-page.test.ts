@@ -6,7 +6,7 @@ import t from 'tap'
 import { usualFamilies } from '../../../src/daemons/scrape/families.js'
 import { fetchPage } from '../../../src/daemons/scrape/fetch-page.js'
 import { pageBytesMax, seriesMax } from '../../../src/daemons/scrape/limits.js'
-import { PageReader } from '../../../src/daemons/scrape/page-reader.js'
+import { MetricsPageReader } from '../../../src/daemons/scrape/page-reader.js'
 
 const server = createServer(({ url }, response) => {
   if (url === '/moved') response.writeHead(302, { location: '/1' }).end('# moved')
@@ -25,7 +25,8 @@ await t.test('only a whole page within the limits is taken', async (t) => {
     t.equal(await get(path), undefined, path)
 })
 
-const read = (text: string) => new PageReader(usualFamilies, { check: '/', scrapes: [] }).read(text)
+const read = (text: string) =>
+  new MetricsPageReader(usualFamilies, { check: '/', scrapes: [] }).read(text)
 
 await t.test('a page with too many series counts nothing', async (t) => {
   const page = (length: number) =>

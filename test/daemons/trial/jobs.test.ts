@@ -25,7 +25,7 @@ function startLeader(t: Test) {
 }
 
 /** Returns its notes. */
-function startUnit(
+function startReplica(
   t: Test,
   client: FollowOptions['client'],
   tryChange: FollowOptions['tryChange'],
@@ -62,7 +62,7 @@ await t.test('a revision ends the running trial, and each revision is tried once
     scene.tried('shop', changeId, 'fail')
     events.emit(changeId)
   }
-  const notes = [1, 2, 3].map(() => startUnit(t, client, tryChange))
+  const notes = [1, 2, 3].map(() => startReplica(t, client, tryChange))
   await once(events, second)
   t.same([tried, notes.flat()], [[first, first, second], []])
   t.same(await listDueTrials({ ...web, client }), [])
@@ -72,11 +72,11 @@ await t.test('a unit whose trials sign nothing says so once, and hands over', as
   const { scene, client } = startLeader(t)
   const changeId = scene.open({ 'shop/a': 1 })
   let tries = 0
-  const notes = startUnit(t, client, async () => {
+  const notes = startReplica(t, client, async () => {
     if (++tries === 1) throw new Error('The disk is full.')
   })
   await new Promise((resolve) => {
-    startUnit(t, client, async () => resolve(scene.tried('shop', changeId, 'pass')))
+    startReplica(t, client, async () => resolve(scene.tried('shop', changeId, 'pass')))
   })
   t.same([tries, notes.length], [2, 1])
   t.match(notes[0], /broke off.*The disk is full/)
@@ -89,7 +89,7 @@ await t.test('an upstream that has no trials gives one note', async (t) => {
     if (calls++ === 1) setImmediate(() => events.emit('refused twice'))
     return Promise.reject(new CountersignError('MALFORMED_REQUEST', 'No.'))
   }
-  const notes = startUnit(t, { leaseTrials }, () => Promise.resolve())
+  const notes = startReplica(t, { leaseTrials }, () => Promise.resolve())
   await once(events, 'refused twice')
   t.equal(notes.length, 1)
   t.match(notes[0], /the nodes themselves/)

@@ -4,9 +4,14 @@ import { markSealed } from '../../../src/client/api/secrets/sealed-mark.js'
 import type { OpenedRevision } from '../../../src/client/api/index.js'
 import { writeFinding } from '../../../src/domain/checks/index.js'
 import { programOfExec } from '../../../src/daemons/trial/exec-program.js'
-import type { Failure, Observation, Reply, Step } from '../../../src/daemons/trial/observation.js'
+import type {
+  TrialFailure,
+  Observation,
+  TrialReply,
+  ObservedStep,
+} from '../../../src/daemons/trial/observation.js'
 import type { Sandbox } from '../../../src/daemons/sandbox/index.js'
-import { Steps } from '../../../src/daemons/trial/steps.js'
+import { TrialSteps } from '../../../src/daemons/trial/steps.js'
 import { Trial, type TrialOptions, type TrialResult } from '../../../src/daemons/trial/trial.js'
 import { tryRevision } from '../../../src/daemons/trial/try-revision.js'
 import type { Json } from '../../../src/core/signing/index.js'
@@ -26,11 +31,14 @@ const described: Parameters<typeof programOfExec>[0] = {
 }
 const program = programOfExec(described)
 
-const valid: Step = { name: 'validator', output: '', tookMs: 10 }
-const ended: Failure = { kind: 'ended', clause: 'server ends with exit code 1' }
-const late: Failure = { kind: 'late', clause: 'its health check gets no answer after 30 s' }
+const valid: ObservedStep = { name: 'validator', output: '', tookMs: 10 }
+const ended: TrialFailure = { kind: 'ended', clause: 'server ends with exit code 1' }
+const late: TrialFailure = { kind: 'late', clause: 'its health check gets no answer after 30 s' }
 
-const starts = (step: Partial<Step> = {}, reply: Partial<Reply> = {}): Observation => ({
+const starts = (
+  step: Partial<ObservedStep> = {},
+  reply: Partial<TrialReply> = {},
+): Observation => ({
   steps: [valid, { name: 'start', output: 'WARNING: pid 17 has no cache', tookMs: 200, ...step }],
   replies: step.failure
     ? []
@@ -208,7 +216,7 @@ await t.test('only a few logs are read, and those of errors first', async (t) =>
   const logs = [...Array.from({ length: 2000 }, (_, at) => `/logs/${at}.log`), '/logs/error.log']
   const { signal } = new AbortController()
   const options = { program, variables: {}, logs, signal, waiting: () => undefined }
-  const { steps } = await new Steps(sandbox, options).run('start')
+  const { steps } = await new TrialSteps(sandbox, options).run('start')
   const read = steps[0]?.output.trim().split('\n')
   t.same([read?.length, read?.[0]], [32, '/logs/error.log'])
 })

@@ -1,11 +1,11 @@
 /** Every user keeps the variant that 0.6 gave them. The recording was made with the evaluator of that release. */
 import t from 'tap'
 import type { Json } from '../../../src/core/signing/index.js'
-import { evaluatorOf, User, type Context } from '../../../src/domain/flags/index.js'
+import { evaluatorOf, User, type UserContext } from '../../../src/domain/flags/index.js'
 import { readRepositoryFile } from '../../support/repository.js'
 
 interface Recording {
-  readonly contexts: readonly Context[]
+  readonly contexts: readonly UserContext[]
   /** `results` has the first letter of a variant or an error for each context. */
   readonly flags: readonly { readonly key: string; readonly flag: Json; readonly results: string }[]
 }

@@ -4,7 +4,7 @@ import { canonicalText, type Json } from '../../../src/core/signing/index.js'
 import {
   evaluateFlag,
   Simulator,
-  type Context,
+  type UserContext,
   type SimulatedFlag,
 } from '../../../src/domain/flags/index.js'
 import {
@@ -26,7 +26,7 @@ const flagOf = (rules: readonly Json[], on: Json = true): Json => ({
 })
 const on = (match: Json): Json => ({ match, variant: 'on' })
 
-const usersOf = (count: number): Context[] =>
+const usersOf = (count: number): UserContext[] =>
   Array.from({ length: count }, (_, at) => ({
     targetingKey: `user-${at}`,
     country: at % 4 === 0 ? 'DE' : 'FR',
@@ -43,7 +43,7 @@ interface Asking {
 }
 
 /** Without `random` there is no noise. */
-function replicaWith(contexts: readonly Context[], random = (): number => 0) {
+function replicaWith(contexts: readonly UserContext[], random = (): number => 0) {
   const simulator = new Simulator(random)
   return (after: Json, asking: Asking = {}): SimulatedFlag => {
     const { before = false, author = 'alice', nowMs = 0, keyless = 0 } = asking
@@ -136,7 +136,7 @@ await t.test(
     const errors: number[] = []
     for (let seed = 0; seed < 200; seed += 1) {
       const [before, after] = [share(), share()]
-      const valueOf = (flag: Json, user: Context): unknown =>
+      const valueOf = (flag: Json, user: UserContext): unknown =>
         (evaluateFlag('checkout', flag, user) as { readonly value: Json }).value
       const exact = users.filter((user) => valueOf(before, user) !== valueOf(after, user)).length
       const { changed = 0 } = replicaWith(users, seeded(seed))(after, { before })
@@ -189,7 +189,7 @@ await t.test('each look for a cause is paid for, and so is a flag that takes too
 /** Each proposer knows all other users, and aims at 44 of them, where the rounding would show one more. */
 await t.test('a proposer can hardly tell whether one person is a user', (t) => {
   const fine = (value: Json): Json => flagOf([{ percent: 37.125, variant: 'on' }], value)
-  const isIn = (user: Context): boolean =>
+  const isIn = (user: UserContext): boolean =>
     (evaluateFlag('checkout', fine(true), user) as { readonly value: Json }).value === true
   const [victim = {}, ...own] = usersOf(400).filter(isIn).slice(0, 45)
   const [stranger = {}, ...others] = usersOf(400)
@@ -203,7 +203,7 @@ await t.test('a proposer can hardly tell whether one person is a user', (t) => {
   }
 
   for (const [name, flagAt] of Object.entries(proposers)) {
-    const scoreWith = (person: Context, random?: () => number): number => {
+    const scoreWith = (person: UserContext, random?: () => number): number => {
       const ask = replicaWith([person, ...own, ...others], random)
       const counts: number[] = []
       for (let at = 0, answer = ask(flagAt(0)); answer.outcome === 'counted';) {

@@ -9,12 +9,12 @@ import {
   isStepOf,
   meaningOfWord,
   stepOf,
-  type Meaning,
+  type WordMeaning,
 } from '../../../src/domain/flags/index.js'
 import '../../support/property-seed.js'
 import { anyFlag, colours, customers, flagPath, onOff, rulesPath, share } from './examples.js'
 
-function meaningOf(flag: Json, word: string, plain: Json = word): Meaning | undefined {
+function meaningOf(flag: Json, word: string, plain: Json = word): WordMeaning | undefined {
   const stored = flagInValue(flagPath, flag)
   return stored && meaningOfWord(stored, word, plain)
 }

@@ -1,7 +1,7 @@
 /** The flags of Unleash and flagd keep their meaning, or are left out with the cause. */
 import t from 'tap'
 import type { Json, JsonObject } from '../../../src/core/signing/index.js'
-import { evaluateFlag, type Context } from '../../../src/domain/flags/index.js'
+import { evaluateFlag, type UserContext } from '../../../src/domain/flags/index.js'
 import { convertedRulesMax } from '../../../src/domain/formats/flags/audience.js'
 import { convertFlags, inFormat, readValuesText } from '../../../src/domain/formats/index.js'
 
@@ -12,13 +12,13 @@ function convert(document: Json, environment?: string) {
   )
 }
 
-function valueFor(document: Json, context: Context): unknown {
+function valueFor(document: Json, context: UserContext): unknown {
   const found = evaluateFlag('f', convert(document)?.flags['f'] ?? 'left out', context)
   return found.kind === 'value' ? found.value : found.code
 }
 
 /** Returns the percentage of users for each value, to the nearest five. */
-function sharesFor(document: Json, context: Context): Record<string, number> {
+function sharesFor(document: Json, context: UserContext): Record<string, number> {
   const flag = convert(document)?.flags['f'] ?? 'left out'
   const counts = new Map<string, number>()
   for (let user = 0; user < 4000; user++) {

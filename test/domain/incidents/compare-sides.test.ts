@@ -1,7 +1,7 @@
 import '../../support/property-seed.js'
 import fc from 'fast-check'
 import t from 'tap'
-import { compareSides, type Sides } from '../../../src/domain/incidents/compare-sides.js'
+import { compareSides, type BlameSides } from '../../../src/domain/incidents/compare-sides.js'
 import {
   mannWhitney,
   shiftBetween,
@@ -63,7 +63,9 @@ const around = (seed: number, count: number, middle: number): readonly number[] 
   return Array.from({ length: count }, () => middle + draw())
 }
 
-const cases: Readonly<Record<string, { sides: Sides; direction?: Direction; verdict: string }>> = {
+const cases: Readonly<
+  Record<string, { sides: BlameSides; direction?: Direction; verdict: string }>
+> = {
   'slower with the change': {
     sides: { without: around(1, 15, 50), with: around(2, 12, 60) },
     verdict: 'high',

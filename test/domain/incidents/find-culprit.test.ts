@@ -1,9 +1,9 @@
-/** Who is blamed when a signal goes wrong. */
+/** Who is blamed when a metric goes wrong. */
 import t from 'tap'
 import type { BlameContext } from '../../../src/domain/incidents/find-culprit.js'
 import {
   findCulprit,
-  type SignalState,
+  type MetricState,
   type CandidateChange,
 } from '../../../src/domain/incidents/index.js'
 
@@ -28,7 +28,7 @@ const change = (
   ...fields,
 })
 
-/** `shop` calls `cart`, which calls `stock`; nobody calls `mail`. Each has a signal of its own. */
+/** `shop` calls `cart`, which calls `stock`; nobody calls `mail`. Each has a metric of its own. */
 const callees: Readonly<Record<string, readonly string[]>> = {
   shop: ['shop', 'cart', 'stock'],
   cart: ['cart', 'stock'],
@@ -36,7 +36,7 @@ const callees: Readonly<Record<string, readonly string[]>> = {
 const of = (service: string, at = 20): CandidateChange =>
   change(service, at, { services: [service], triggers: [`${service}-errors`, 'shop-errors'] })
 
-const state = (service: string, since?: number, isKnown = true): SignalState => ({
+const state = (service: string, since?: number, isKnown = true): MetricState => ({
   name: `${service}-errors`,
   service: isKnown ? service : '',
   problem: since === undefined ? null : { since: since * minute, confirmed: (since + 1) * minute },
@@ -45,14 +45,14 @@ const state = (service: string, since?: number, isKnown = true): SignalState => 
 /** Errors of `shop`, minute by minute: they begin at 40. */
 const samples = Array.from({ length: 43 }, (_, n) => ({ at: n * minute, value: n < 40 ? 1 : 50 }))
 
-function blamed(changes: readonly CandidateChange[], signals: readonly SignalState[] = []) {
-  const isKnown = signals.some(({ service }) => service !== '')
+function blamed(changes: readonly CandidateChange[], metrics: readonly MetricState[] = []) {
+  const isKnown = metrics.some(({ service }) => service !== '')
   const service = isKnown ? 'shop' : ''
   return findCulprit(alert, {
     signal: { name: 'shop-errors', direction: 'up', intervalMs: minute },
     service,
     changes,
-    signals: [state('shop', 40, isKnown), ...signals],
+    signals: [state('shop', 40, isKnown), ...metrics],
     calls: [{ caller: 'shop', callee: 'cart' }],
     dependsOn: (caller, callee) => callees[caller]?.includes(callee) ?? caller === callee,
     series: [{ service, signal: 'shop-errors', samples }],
@@ -83,7 +83,7 @@ await t.test('the only one, or the only one that took effect just before', (t) =
 await t.test('the other signals clear those who cannot have done it', (t) => {
   const [shop, cart, stock, mail] = ['shop', 'cart', 'stock', 'mail'].map((name) => of(name))
   const healthy = ['cart', 'stock', 'mail'].map((name) => state(name))
-  const unhealthy = (...names: readonly string[]): readonly SignalState[] =>
+  const unhealthy = (...names: readonly string[]): readonly MetricState[] =>
     healthy.map((one) => (names.includes(one.service) ? state(one.service, 40) : one))
   const all = [shop, cart, stock, mail] as readonly CandidateChange[]
   const table = [
@@ -100,8 +100,8 @@ await t.test('the other signals clear those who cannot have done it', (t) => {
     [unhealthy('cart', 'stock'), 'stock', { cart: /stock, which it depends on/ }],
     [unhealthy('cart', 'stock', 'mail'), null, {}],
   ] as const
-  for (const [signals, changeId, vetoes] of table) {
-    const found = blamed(all, signals)
+  for (const [metrics, changeId, vetoes] of table) {
+    const found = blamed(all, metrics)
     t.match(found, { changeId })
     for (const [id, veto] of Object.entries(vetoes)) {
       t.match(found.ranking.find((one) => one.id === id)?.vetoes[0], veto)
@@ -116,17 +116,17 @@ await t.test('the other signals clear those who cannot have done it', (t) => {
 await t.test('where services are not described, what watches a change stands for them', (t) => {
   const watched = (id: string, at: number, ...triggers: readonly string[]): CandidateChange =>
     change(id, at, { triggers })
-  const signals = [state('cart', 40, false), state('stock', undefined, false)]
+  const metrics = [state('cart', 40, false), state('stock', undefined, false)]
   const cart = watched('cart', 20, 'cart-errors', 'shop-errors')
   const stock = watched('stock', 20, 'shop-errors', 'stock-errors')
   const shop = watched('shop', 39, 'shop-errors')
-  t.match(blamed([cart, stock], signals), { changeId: 'cart' }, 'more of what watches it is sick')
-  t.match(blamed([stock], signals), {
+  t.match(blamed([cart, stock], metrics), { changeId: 'cart' }, 'more of what watches it is sick')
+  t.match(blamed([stock], metrics), {
     changeId: null,
     why: /stock is not recent and does not explain all/,
   })
-  t.match(blamed([shop], signals), { changeId: 'shop' }, 'it took effect just before')
-  t.match(blamed([watched('cart', 39, 'cart-errors')], signals), {
+  t.match(blamed([shop], metrics), { changeId: 'shop' }, 'it took effect just before')
+  t.match(blamed([watched('cart', 39, 'cart-errors')], metrics), {
     changeId: null,
     why: /cart is the likely cause, but this metric cannot roll it back/,
   })

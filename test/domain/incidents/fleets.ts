@@ -1,13 +1,13 @@
-/** Synthetic fleets: units that differ, drift and follow the load, with and without a harmful change. */
-import { UnitComparison, type Round } from '../../../src/domain/incidents/index.js'
+/** Synthetic fleets: replicas that differ, drift and follow the load, with and without a harmful change. */
+import { ReplicaComparison, type Round } from '../../../src/domain/incidents/index.js'
 import { intervalMs, noise, uniform } from './signals.js'
 
-/** Returns the value of one unit in one interval. */
-export type Measured = (unit: number, at: number) => number
+/** Returns the value of one replica in one interval. */
+export type Measured = (replica: number, at: number) => number
 
 export interface Fleet {
   readonly units: number
-  /** How many units get the change, counted from the first. */
+  /** How many replicas get the change, counted from the first. */
   readonly having: number
   readonly measured: Measured
 }
@@ -17,15 +17,18 @@ const pastRounds = 120
 export const roundOf = ({ units, measured }: Fleet, at: number): Round => ({
   at: at * intervalMs,
   values: new Map(
-    Array.from({ length: units }, (_, unit) => [`unit-${unit}`, measured(unit, at)] as const),
+    Array.from(
+      { length: units },
+      (_, replica) => [`unit-${replica}`, measured(replica, at)] as const,
+    ),
   ),
 })
 
-export function begin(fleet: Fleet, direction: 'up' | 'down' = 'up'): UnitComparison {
-  return new UnitComparison({
+export function begin(fleet: Fleet, direction: 'up' | 'down' = 'up'): ReplicaComparison {
+  return new ReplicaComparison({
     direction,
     intervalMs,
-    has: (unit) => Number(unit.slice(5)) < fleet.having,
+    has: (replica) => Number(replica.slice(5)) < fleet.having,
     before: Array.from({ length: pastRounds }, (_, at) => roundOf(fleet, at - pastRounds)),
   })
 }
@@ -44,30 +47,31 @@ export function worseAfter(fleet: Fleet, rounds: number): number | undefined {
 function wandering(seed: number, share: number): Measured {
   const draw = noise(seed)
   const last: number[] = []
-  return (unit) => {
-    const next = share * (last[unit] ?? draw()) + Math.sqrt(1 - share ** 2) * draw()
-    last[unit] = next
+  return (replica) => {
+    const next = share * (last[replica] ?? draw()) + Math.sqrt(1 - share ** 2) * draw()
+    last[replica] = next
     return next
   }
 }
 
-/** Typical signals of healthy services. Each fleet is generated from its seed. */
+/** Typical metrics of healthy services. Each fleet is generated from its seed. */
 export const healthy: Readonly<Record<string, (seed: number) => Measured>> = {
   'replicas that differ': (seed) => {
     const draw = noise(seed)
-    return (unit) => 50 + 5 * unit + 5 * draw()
+    return (replica) => 50 + 5 * replica + 5 * draw()
   },
   'a load that all follow, each in its way': (seed) => {
     const own = wandering(seed, 0.7)
-    return (unit, at) => (50 + unit) * (1 + 0.3 * Math.sin((at + seed) / 100)) + 5 * own(unit, at)
+    return (replica, at) =>
+      (50 + replica) * (1 + 0.3 * Math.sin((at + seed) / 100)) + 5 * own(replica, at)
   },
   'replicas that wander': (seed) => {
     const own = wandering(seed, 0.9)
-    return (unit, at) => 50 + unit + 5 * own(unit, at)
+    return (replica, at) => 50 + replica + 5 * own(replica, at)
   },
   'latency with a long tail': (seed) => {
     const draw = noise(seed)
-    return (unit) => (50 + unit) * Math.exp(draw() / 2)
+    return (replica) => (50 + replica) * Math.exp(draw() / 2)
   },
   'rare failures': (seed) => {
     const draw = uniform(seed)
@@ -75,8 +79,8 @@ export const healthy: Readonly<Record<string, (seed: number) => Measured>> = {
   },
 }
 
-/** Adds `by` to the units that `whom` selects, from interval `from` on. */
+/** Adds `by` to the replicas that `whom` selects, from interval `from` on. */
 export const harmed =
-  (measured: Measured, from: number, by: number, whom: (unit: number) => boolean): Measured =>
-  (unit, at) =>
-    measured(unit, at) + (at >= from && whom(unit) ? by : 0)
+  (measured: Measured, from: number, by: number, whom: (replica: number) => boolean): Measured =>
+  (replica, at) =>
+    measured(replica, at) + (at >= from && whom(replica) ? by : 0)

@@ -1,8 +1,8 @@
 import t from 'tap'
 import { HealthRecord } from '../../../src/domain/incidents/index.js'
-import type { Finding } from '../../../src/domain/incidents/node-health.js'
+import type { NodeFinding } from '../../../src/domain/incidents/node-health.js'
 
-const disk = (excess: number): Finding => ({
+const disk = (excess: number): NodeFinding => ({
   symptom: 'slow-disk',
   excess,
   why: `${excess} times`,

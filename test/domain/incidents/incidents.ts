@@ -5,10 +5,10 @@
 import type {
   Incident,
   Measurement,
-  Stage,
+  BlamedStage,
   Suspect,
 } from '../../../src/domain/incidents/blame/incident.js'
-import type { Call, Series } from '../../../src/domain/incidents/index.js'
+import type { BlamedCall, BlameSeries } from '../../../src/domain/incidents/index.js'
 
 /** The kinds of fault. The last three are not caused by a change. */
 export const kinds = [
@@ -33,7 +33,7 @@ export interface SyntheticIncident {
 }
 
 const services = Array.from({ length: 10 }, (_, at) => `service-${at}`)
-const unitsEach = 4
+const replicasEach = 4
 const intervalMs = 10_000
 const historyMs = 30 * 60_000
 const lengthMs = 60 * 60_000
@@ -62,7 +62,7 @@ export function makeIncident(kind: Kind, seed: number): SyntheticIncident {
 function tryIncident(kind: Kind, random: () => number): SyntheticIncident | undefined {
   const between = (low: number, high: number): number => low + (high - low) * random()
   const pick = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)]!
-  const calls = services.flatMap((caller, at): Call[] => {
+  const calls = services.flatMap((caller, at): BlamedCall[] => {
     const below = services.slice(at + 1)
     return below
       .filter((_, far) => far === 0 || random() < 0.2)
@@ -73,9 +73,13 @@ function tryIncident(kind: Kind, random: () => number): SyntheticIncident | unde
   const isGuilty = kinds.indexOf(kind) < 7
 
   const rollout = (service: string, at: number, allAtOnce: boolean): Suspect => {
-    const stages: Stage[] = []
-    for (let unit = 0, time = at; unit < unitsEach; unit += 1, time += between(60_000, 240_000)) {
-      stages.push({ at: time, done: time + 15_000, units: [`${service}/${unit}`] })
+    const stages: BlamedStage[] = []
+    for (
+      let replica = 0, time = at;
+      replica < replicasEach;
+      replica += 1, time += between(60_000, 240_000)
+    ) {
+      stages.push({ at: time, done: time + 15_000, units: [`${service}/${replica}`] })
     }
     return {
       id: `change of ${service}`,
@@ -125,23 +129,23 @@ function tryIncident(kind: Kind, random: () => number): SyntheticIncident | unde
         .reduce((sum, { callee }) => sum + extra.get(callee)!, 0)
       let own = 0
       let suffered = 0
-      for (let unit = 0; unit < unitsEach; unit += 1) {
-        const name = `${service}/${unit}`
+      for (let replica = 0; replica < replicasEach; replica += 1) {
+        const name = `${service}/${replica}`
         const worse = fault(service, name, at) * normal
-        suffered += worse / unitsEach
+        suffered += worse / replicasEach
         const isHidden = kind === 'only callers suffer' && service === unhealthy
         // Like real latencies, the noise is mostly small and has rare outliers.
         const noise =
           normal * 0.1 * (random() + random() + random() - 1.5 + (random() < 0.02 ? 3 : 0))
         const value = normal + noise + (isHidden ? 0 : worse) + fromCallees
-        own += value / unitsEach
-        if (kind !== 'silent units' || worse === 0) add(name, at + unit * 100, value, 25)
+        own += value / replicasEach
+        if (kind !== 'silent units' || worse === 0) add(name, at + replica * 100, value, 25)
       }
       extra.set(service, suffered + fromCallees)
       add(service, at, own, 100)
     }
   }
-  const series = [...samples].map(([name, of]): Series => {
+  const series = [...samples].map(([name, of]): BlameSeries => {
     const [service = '', unit] = name.split('/')
     return { service, signal, ...(unit === undefined ? {} : { unit: name }), samples: of }
   })

@@ -1,5 +1,5 @@
 /** Simulates a stage of five minutes, in which one replica has a change, as Prometheus would measure it. */
-import { UnitComparison, type Round } from '../../../src/domain/incidents/index.js'
+import { ReplicaComparison, type Round } from '../../../src/domain/incidents/index.js'
 import { noise, uniform } from './signals.js'
 
 /** Returns whether a replica suffers in the five seconds from `second` on. The change reaches replica 0 at second 0. */
@@ -115,7 +115,7 @@ export function secondsUntilWorse(
 ): readonly number[] {
   return seeds.flatMap((seed) => {
     const rounds = simulate(service, story, seed)
-    const comparison = new UnitComparison({
+    const comparison = new ReplicaComparison({
       ...service.query,
       direction: 'up',
       has: (replica) => replica === '0',

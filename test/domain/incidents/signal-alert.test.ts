@@ -5,7 +5,7 @@ import {
   healthProblemOf,
   silenceOf,
   SourceWatch,
-  type Symptom,
+  type AlertSymptom,
   type WatchedSource,
 } from '../../../src/domain/incidents/signal-alert.js'
 
@@ -49,7 +49,7 @@ await t.test('without a threshold, what never was before is bad', (t) => {
   t.end()
 })
 
-const bad: Symptom = { since: 10, confirmed: 20, latest: 30, alert: 'too many' }
+const bad: AlertSymptom = { since: 10, confirmed: 20, latest: 30, alert: 'too many' }
 const source = (id: string, fields: Partial<WatchedSource> = {}): WatchedSource => ({
   id,
   isHeard: true,
@@ -89,7 +89,7 @@ await t.test('silence counts when all sources have gone silent, and one was hear
 await t.test('what is no alert yet is known already, silence too', (t) => {
   const known = (nowMs: number, critical: boolean, ...sources: readonly WatchedSource[]) =>
     healthProblemOf(sources, { intervalMs: 10, nowMs, critical })
-  const first: Symptom = { since: 5, confirmed: null, latest: 5, alert: null }
+  const first: AlertSymptom = { since: 5, confirmed: null, latest: 5, alert: null }
   t.same(known(40, true, source('a')), null)
   t.match(known(40, true, source('a', { symptom: bad }), source('b', { symptom: first })), {
     since: 5,

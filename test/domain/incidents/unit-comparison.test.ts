@@ -1,9 +1,9 @@
 // @slow
 import t from 'tap'
 import {
-  UnitComparison,
+  ReplicaComparison,
   type Round,
-  type UnitsVerdict,
+  type ReplicasVerdict,
 } from '../../../src/domain/incidents/index.js'
 import { begin, harmed, healthy, roundOf, worseAfter, type Measured } from './fleets.js'
 import { intervalMs } from './signals.js'
@@ -27,7 +27,7 @@ await t.test('and of all of them no more than two in a hundred', async (t) => {
   t.ok(wrongInAll <= 0.02 * fleets * Object.keys(healthy).length, String(wrongInAll))
 })
 
-const withIt = (unit: number): boolean => unit < 2
+const withIt = (replica: number): boolean => replica < 2
 const differing = healthy['replicas that differ'] as (seed: number) => Measured
 
 await t.test(
@@ -50,7 +50,7 @@ interface Case {
   readonly units?: number
   readonly having?: number
   readonly direction?: 'up' | 'down'
-  readonly verdict: UnitsVerdict['verdict']
+  readonly verdict: ReplicasVerdict['verdict']
   readonly alike: boolean
 }
 
@@ -66,7 +66,7 @@ const cases: Readonly<Record<string, Case>> = {
     alike: false,
   },
   'only those without it suffer': {
-    measured: harmed(differing(1), 1, 60, (unit) => !withIt(unit)),
+    measured: harmed(differing(1), 1, 60, (replica) => !withIt(replica)),
     verdict: 'no difference',
     alike: true,
   },
@@ -82,17 +82,17 @@ const cases: Readonly<Record<string, Case>> = {
     alike: false,
   },
   'failures where there never were any': {
-    measured: (unit, at) => (at > 0 && withIt(unit) ? 0.2 : 0),
+    measured: (replica, at) => (at > 0 && withIt(replica) ? 0.2 : 0),
     verdict: 'worse',
     alike: false,
   },
   'certain, but too little to matter': {
-    measured: (unit, at) => 100 + unit / 10 + (at > 0 && withIt(unit) ? 5 : 0),
+    measured: (replica, at) => 100 + replica / 10 + (at > 0 && withIt(replica) ? 5 : 0),
     verdict: 'no difference',
     alike: false,
   },
   'one odd replica of many that have it': {
-    measured: harmed(differing(1), 1, 500, (unit) => unit === 0),
+    measured: harmed(differing(1), 1, 500, (replica) => replica === 0),
     having: 5,
     verdict: 'no difference',
     alike: false,
@@ -133,16 +133,16 @@ await t.test('silence of those that have it is noticed after three intervals', a
 
 await t.test('without a past, and of units that nobody can place, nothing is said', async (t) => {
   const fleet = { units: 10, having: 2, measured: harmed(differing(1), 1, 500, withIt) }
-  const unplaced = new UnitComparison({
+  const unplaced = new ReplicaComparison({
     direction: 'up',
     intervalMs,
     has: () => undefined,
     before: [],
   })
-  const young = new UnitComparison({
+  const young = new ReplicaComparison({
     direction: 'up',
     intervalMs,
-    has: (unit) => unit < 'unit-2',
+    has: (replica) => replica < 'unit-2',
     before: Array.from({ length: 19 }, (_, at) => roundOf(fleet, at - 19)),
   })
   for (let at = 1; at <= 12; at += 1) {

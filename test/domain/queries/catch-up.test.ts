@@ -7,7 +7,7 @@ import {
   approvers,
   plan,
   stagedHarness,
-  units,
+  replicas,
 } from '../../support/state-machine/staged-changes.js'
 import { minute } from '../../support/state-machine/harness.js'
 
@@ -47,7 +47,7 @@ await t.test('it gets what it would have got live', (t) => {
   ]) {
     const isBelow = (path: string): boolean =>
       [prefix].flat().some((one) => (one.endsWith('/') ? path.startsWith(one) : path === one))
-    for (const viewer of [undefined, 'tree', ...units.slice(0, 3)] as const) {
+    for (const viewer of [undefined, 'tree', ...replicas.slice(0, 3)] as const) {
       for (const after of [start, staged, staged + 200]) {
         const expected = live
           .filter((batch) => batch.revision > after && isFor(batch, viewer))

@@ -1,6 +1,6 @@
 /** One change for each decision that carol can make, and a check that she was shown every field that she signs. */
 import { bodyForms } from '../../../src/core/approval/bodies/decode-body.js'
-import { listLeafFields, type Check } from '../../../src/core/approval/forms/shape.js'
+import { listLeafFields, type FormCheck } from '../../../src/core/approval/forms/shape.js'
 import { featureLevelMax } from '../../../src/core/approval/index.js'
 import type { TimeText } from '../../../src/domain/wording/index.js'
 import type { ChangeAction } from '../../../src/domain/changes/index.js'
@@ -100,7 +100,7 @@ export function notShown(
     harness,
     timeText,
     form,
-  }: { readonly harness: AuditHarness; readonly timeText: TimeText; readonly form?: Check },
+  }: { readonly harness: AuditHarness; readonly timeText: TimeText; readonly form?: FormCheck },
 ): readonly string[] {
   const body = JSON.parse(new TextDecoder().decode(envelope.body)) as Record<string, unknown>
   const [comment] = detached.map(decodeDetached)

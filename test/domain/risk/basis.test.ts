@@ -6,9 +6,9 @@ import {
   assess,
   readReport,
   riskLabel,
-  type Edit,
+  type RiskEdit,
   type Finding,
-  type Outcome,
+  type PastOutcome,
   type PastChange,
   type RiskReport,
   type Subject,
@@ -24,7 +24,7 @@ interface Setup extends Partial<Subject> {
   readonly findings?: readonly Finding[]
 }
 
-function reportOn(edits: readonly Edit[], setup: Setup = {}): RiskReport {
+function reportOn(edits: readonly RiskEdit[], setup: Setup = {}): RiskReport {
   const { values, findings = [], ...more } = setup
   const old = edits.flatMap(({ path, before }) => (before === undefined ? [] : [[path, before]]))
   const subject: Subject = {
@@ -42,12 +42,12 @@ function reportOn(edits: readonly Edit[], setup: Setup = {}): RiskReport {
   return assess(subject, { find: [() => findings], explain: gatherBasis }, 'test')
 }
 
-const edit = (name: string, before?: Json, after?: Json): Edit => ({
+const edit = (name: string, before?: Json, after?: Json): RiskEdit => ({
   path: `/prod/shop/${name}`,
   before,
   after,
 })
-const past = (outcome: Outcome, ...edits: readonly Edit[]): PastChange => ({
+const past = (outcome: PastOutcome, ...edits: readonly RiskEdit[]): PastChange => ({
   changeId: '0',
   author: 'bob',
   activatedAt: 0,
@@ -59,7 +59,7 @@ const schemaOf = (schema: Json): Values => ({
 })
 
 /** Returns the rating, and why if it is unknown. */
-function verdictOn(one: Edit, setup?: Setup): string {
+function verdictOn(one: RiskEdit, setup?: Setup): string {
   const { rating, basis } = reportOn([one], setup)
   const reasons = basis?.unevaluated.flatMap(({ why, examples }) => [why, examples[0]?.field ?? []])
   return [rating, ...(reasons ?? [])].flat().join(' ')
@@ -68,7 +68,7 @@ function verdictOn(one: Edit, setup?: Setup): string {
 await t.test('what can be evaluated from the old and the new value', (t) => {
   const digest = (digit: string): string => `shop@sha256:${digit.repeat(64)}`
   const long = (last: number): string => `${'key: [1, 2]\n'.repeat(20_000)}last: ${last}\n`
-  const cases: readonly (readonly [Edit, string])[] = [
+  const cases: readonly (readonly [RiskEdit, string])[] = [
     [edit('timeout_ms', 2000, 2500), 'low'],
     [edit('memory', '512Mi', '1Gi'), 'low'],
     [edit('maxconn', 20_000, 50_000), 'unknown leap'],
@@ -110,7 +110,8 @@ await t.test('the schema of the file around a path is named', (t) => {
 })
 
 await t.test('a schema counts only for a field about which it says something', (t) => {
-  const under = (schema: Json, one: Edit): string => verdictOn(one, { values: schemaOf(schema) })
+  const under = (schema: Json, one: RiskEdit): string =>
+    verdictOn(one, { values: schemaOf(schema) })
   const fields = (properties: Json): Json => ({ type: 'object', properties })
   const first = edit('pool', undefined, { size: 5 })
   t.equal(under(fields({ size: { type: 'integer' } }), first), 'low')
@@ -126,7 +127,7 @@ await t.test('a schema counts only for a field about which it says something', (
 
 await t.test('a text that the path has had without harm is known', (t) => {
   const back = edit('mode', 'b', 'c')
-  const history = (outcome: Outcome): Setup => ({
+  const history = (outcome: PastOutcome): Setup => ({
     history: [past(outcome, edit('mode', 'a', 'c')), past('quiet', edit('mode', 'c', 'b'))],
   })
   t.match(reportOn([back], history('quiet')), { rating: 'low', basis: { earlierValues: 3 } })
@@ -229,7 +230,7 @@ await t.test('the basis of many paths is a short summary, without values', (t) =
 })
 
 await t.test('people are told what was found, and never that a risk is low or unknown', (t) => {
-  const labelOf = (one: Edit, ...findings: Finding[]): string => {
+  const labelOf = (one: RiskEdit, ...findings: Finding[]): string => {
     const report = reportOn([one], { findings })
     return riskLabel(report.tier, report)
   }
@@ -248,7 +249,7 @@ await t.test('people are told what was found, and never that a risk is low or un
 })
 
 await t.test('an AI agent is told not to pass the tier on as the risk', (t) => {
-  const told = (one: Edit): Json => previewedRisk(reportOn([one]) as unknown as Json)
+  const told = (one: RiskEdit): Json => previewedRisk(reportOn([one]) as unknown as Json)
   t.match(told(edit('host', 'a', 'b')), {
     rating: 'unknown',
     tier: 'low',

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { findConflicts } from '../../../src/domain/risk/index.js'
-import type { OpenChange } from '../../../src/domain/risk/index.js'
+import type { OpenRiskChange } from '../../../src/domain/risk/index.js'
 import { afterChanges, type ConfigurationView } from '../../../src/domain/risk/subject.js'
 import type { Json } from '../../../src/core/signing/index.js'
 import '../../support/property-seed.js'
@@ -11,7 +11,7 @@ const change = (
   changeId: string,
   values: Readonly<Record<string, Json>>,
   dependsOn: readonly string[] = [],
-): OpenChange => ({
+): OpenRiskChange => ({
   changeId,
   title: `change ${changeId}`,
   edits: Object.entries(values).map(([path, after]) => ({ path, before: 0, after })),
@@ -20,7 +20,7 @@ const change = (
 
 const zeros = viewOf({ '/a': 0, '/b': 0, '/c': 0, '/d': 0, '/d/e': 0 })
 
-const rulesOf = (own: OpenChange, open: readonly OpenChange[]): string[] =>
+const rulesOf = (own: OpenRiskChange, open: readonly OpenRiskChange[]): string[] =>
   findConflicts({ ...own, configuration: zeros, open }).map(
     ({ ruleId, path }) => `${ruleId.replace('conflict.', '')} ${path ?? '-'}`,
   )
@@ -51,11 +51,11 @@ await t.test('a base that has moved since the change was written', (t) => {
 /** Tries every order, as the state machine would judge it. */
 class EveryOrder {
   /** Sets of changes that can be active together, by their ids. */
-  readonly reachable = new Map<string, readonly OpenChange[]>()
+  readonly reachable = new Map<string, readonly OpenRiskChange[]>()
 
-  constructor(changes: readonly OpenChange[]) {
+  constructor(changes: readonly OpenRiskChange[]) {
     const known = new Set(changes.map(({ changeId }) => changeId))
-    const activate = (active: readonly OpenChange[]): void => {
+    const activate = (active: readonly OpenRiskChange[]): void => {
       const name = keyOf(active)
       if (this.reachable.has(name)) return
       this.reachable.set(name, active)
@@ -71,7 +71,7 @@ class EveryOrder {
   }
 }
 
-const keyOf = (active: readonly OpenChange[]): string =>
+const keyOf = (active: readonly OpenRiskChange[]): string =>
   active
     .map(({ changeId }) => changeId)
     .sort()
@@ -102,7 +102,7 @@ await t.test('exactly what trying every order finds', (t) => {
         )
         return !both.has(keyOf([own!, other]))
       })
-      const unwritten = (all: readonly OpenChange[]): OpenChange[] =>
+      const unwritten = (all: readonly OpenRiskChange[]): OpenRiskChange[] =>
         all.map((one) => ({ ...one, edits: [] }))
       const ever = new EveryOrder(unwritten([own!, ...open])).reachable
       const isStuck = ![...ever.keys()].some((key) => key.split(',').includes(own!.changeId))

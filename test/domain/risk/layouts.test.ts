@@ -1,6 +1,6 @@
 /** How layouts are rated. */
 import t from 'tap'
-import { assess, configurationOf, type Edit } from '../../../src/domain/risk/index.js'
+import { assess, configurationOf, type RiskEdit } from '../../../src/domain/risk/index.js'
 import type { Json } from '../../../src/core/signing/index.js'
 
 const path = '/a/~layout'
@@ -11,7 +11,7 @@ const values = new Map<string, Json>([
 ])
 
 /** Every edit that an analysis of settings sees becomes a finding. */
-function found(before: Json | undefined, after: Json | undefined, ...more: Edit[]): string[] {
+function found(before: Json | undefined, after: Json | undefined, ...more: RiskEdit[]): string[] {
   const subject = {
     changeId: '',
     title: '',

@@ -1,8 +1,8 @@
 import t from 'tap'
-import { findOneWayPaths, type Edit } from '../../../src/domain/risk/index.js'
+import { findOneWayPaths, type RiskEdit } from '../../../src/domain/risk/index.js'
 import { viewOf } from './view.js'
 
-const edit = (path: string, before: number, after: number): Edit => ({ path, before, after })
+const edit = (path: string, before: number, after: number): RiskEdit => ({ path, before, after })
 
 await t.test('a value that cannot go back is said before the change is active', (t) => {
   const configuration = viewOf({

@@ -4,7 +4,7 @@ import {
   assess,
   configurationOf,
   findWeakenings,
-  type Edit,
+  type RiskEdit,
   type Subject,
 } from '../../../src/domain/risk/index.js'
 import type { Json } from '../../../src/core/signing/index.js'
@@ -18,10 +18,11 @@ import {
 const line = (count: number, group: string) => ({ count, group })
 const rule = { id: 'prod', paths: ['/prod/**'], need: [line(2, 'ops')], veto: [line(2, 'sre')] }
 const policy = (fields: object) => ({ format: 1, rules: [{ ...rule, ...fields }] })
-const edit = (path: string, before: unknown, after: unknown) => ({ path, before, after }) as Edit
+const edit = (path: string, before: unknown, after: unknown) =>
+  ({ path, before, after }) as RiskEdit
 const ofPolicy = (fields: object) => edit('/sys/policies/prod', policy({}), policy(fields))
 
-function reportOn(edits: readonly Edit[], more: Partial<Subject> = {}) {
+function reportOn(edits: readonly RiskEdit[], more: Partial<Subject> = {}) {
   const subject = {
     changeId: '',
     title: '',

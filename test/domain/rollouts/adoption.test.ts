@@ -2,24 +2,24 @@ import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
-import { adoptionOf, Reach, type KnownUnit } from '../../../src/domain/rollouts/index.js'
+import { adoptionOf, Reach, type KnownReplica } from '../../../src/domain/rollouts/index.js'
 import { firstOf } from '../../../src/domain/rollouts/adoption.js'
 import { compareCodeUnits } from '../../../src/core/signing/index.js'
-import { fleet, naming, plainChange, problem, rollout, unit } from './fleet.js'
+import { fleet, naming, plainChange, problem, rollout, replica } from './fleet.js'
 
 const applied = { revision: 11 }
 const reports = { applied: 90, counts: () => true }
-const adoption = (reach: Reach, units: readonly KnownUnit[], isViewComplete = true) =>
-  atOnce(adoptionOf(reach, units, { isViewComplete, reports }))
+const adoption = (reach: Reach, replicas: readonly KnownReplica[], isViewComplete = true) =>
+  atOnce(adoptionOf(reach, replicas, { isViewComplete, reports }))
 
 await t.test('it counts the readers of its paths, and names failures first', (t) => {
   const answer = adoption(plainChange(10), [
-    unit('late'),
-    unit('old', { presence: 'unreporting' }),
-    unit('picky', { problem: { kind: 'refused', revision: 10, since: 7, why: 'too large' } }),
-    unit('refuses-a-later-one', { ...applied, ...problem('refused', 12) }),
-    unit('exact', { ...applied, reads: ['/prod/a'] }),
-    unit('elsewhere', { reads: ['/prod/ab', '/other/'] }),
+    replica('late'),
+    replica('old', { presence: 'unreporting' }),
+    replica('picky', { problem: { kind: 'refused', revision: 10, since: 7, why: 'too large' } }),
+    replica('refuses-a-later-one', { ...applied, ...problem('refused', 12) }),
+    replica('exact', { ...applied, reads: ['/prod/a'] }),
+    replica('elsewhere', { reads: ['/prod/ab', '/other/'] }),
   ])
   t.match(answer, { of: 'change', units: 4, reached: 4, applied: 2, failed: 1, isComplete: false })
   t.same(answer.states, { pending: 1, unreporting: 1, refused: 1 })
@@ -63,15 +63,15 @@ await t.test('a large fleet is looked at in many steps', (t) => {
 })
 
 await t.test('a failing unit that two relays report counts once', (t) => {
-  const units = ['edge-a', 'edge-b'].map((signer) =>
-    unit('a', { signer, ...problem('failing', 10) }),
+  const replicas = ['edge-a', 'edge-b'].map((signer) =>
+    replica('a', { signer, ...problem('failing', 10) }),
   )
-  t.match(adoption(plainChange(10), units), { units: 1, failed: 1 })
+  t.match(adoption(plainChange(10), replicas), { units: 1, failed: 1 })
   t.end()
 })
 
 await t.test('when it is complete', (t) => {
-  const done = [unit('a', applied)]
+  const done = [replica('a', applied)]
   t.ok(adoption(plainChange(10), done).isComplete)
   t.notOk(adoption(plainChange(10), []).isComplete, 'no replica reports')
   t.notOk(adoption(plainChange(10), done, false).isComplete, 'the node has just started')
@@ -80,19 +80,23 @@ await t.test('when it is complete', (t) => {
 })
 
 await t.test('a stage says why the units that it hears do not count', (t) => {
-  const counts = ({ signer, person }: Pick<KnownUnit, 'signer' | 'person'>): boolean =>
+  const counts = ({ signer, person }: Pick<KnownReplica, 'signer' | 'person'>): boolean =>
     signer === 'shop' && person === 'shop'
   const options = { isViewComplete: true, reports: { applied: 90, counts } }
-  const waitFor = (one: KnownUnit) => atOnce(adoptionOf(rollout(), [one], options)).waitsFor
-  t.match(waitFor(unit('a', { person: 'cart' })), /; cart is not in bake.reports.from$/)
-  t.match(waitFor(unit('a', { signer: 'edge' })), /; edge reports for shop, and is not in bake/)
+  const waitFor = (one: KnownReplica) => atOnce(adoptionOf(rollout(), [one], options)).waitsFor
+  t.match(waitFor(replica('a', { person: 'cart' })), /; cart is not in bake.reports.from$/)
+  t.match(waitFor(replica('a', { signer: 'edge' })), /; edge reports for shop, and is not in bake/)
   t.end()
 })
 
 await t.test('a running stage says what it waits for', (t) => {
   const reach = rollout(naming('a'))
-  t.match(adoption(reach, [unit('a'), unit('b')]), { units: 2, reached: 1, waitsFor: /0 of 1/ })
-  t.match(adoption(reach, [unit('a', applied)]).waitsFor, /time of the stage/)
+  t.match(adoption(reach, [replica('a'), replica('b')]), {
+    units: 2,
+    reached: 1,
+    waitsFor: /0 of 1/,
+  })
+  t.match(adoption(reach, [replica('a', applied)]).waitsFor, /time of the stage/)
   t.end()
 })
 
@@ -100,12 +104,12 @@ await t.test(
   'after a rollback it is about the old values, on the units that had the change',
   (t) => {
     const reach = rollout(naming('a'), 20)
-    t.match(adoption(reach, [unit('a', applied)]), {
+    t.match(adoption(reach, [replica('a', applied)]), {
       of: 'rollback',
       applied: 0,
       isComplete: false,
     })
-    t.match(adoption(reach, [unit('a', { revision: 20 }), unit('b')]), {
+    t.match(adoption(reach, [replica('a', { revision: 20 }), replica('b')]), {
       reached: 1,
       isComplete: true,
     })
@@ -118,7 +122,7 @@ await t.test('a unit need not hear of a stage whose paths an emergency has overw
   const paths = ['/prod/a/x', '/prod/b/x']
   const reach = new Reach({ delivery, paths, overwritten: { '/prod/a/x': 20 } })
   const stateOf = (read: string, revision: number) =>
-    adoption(reach, [unit('u', { reads: [read], revision })]).states
+    adoption(reach, [replica('u', { reads: [read], revision })]).states
   t.same(stateOf('/prod/a/', 20), {})
   t.same(stateOf('/prod/a/', 19), { pending: 1 })
   t.same(stateOf('/prod/', 20), { pending: 1 }, 'it still gets the other path')
@@ -128,8 +132,9 @@ await t.test('a unit need not hear of a stage whose paths an emergency has overw
 await t.test('a rollback that has written nothing for a unit is finished there', async (t) => {
   const isComplete = (restored: readonly string[]): boolean => {
     const change = { ...plainChange(10, '/prod/a', 20).change, restored }
-    return atOnce(adoptionOf(change, [unit('shop-1', { revision: 15 })], { isViewComplete: true }))
-      .isComplete
+    return atOnce(
+      adoptionOf(change, [replica('shop-1', { revision: 15 })], { isViewComplete: true }),
+    ).isComplete
   }
   t.same([[], ['/other/a'], ['/prod/a']].map(isComplete), [true, true, false])
 })

@@ -1,17 +1,17 @@
 import t from 'tap'
-import type { ReadMode, UnitReport } from '../../../src/core/approval/index.js'
+import type { ReadMode, ReplicaReport } from '../../../src/core/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import { flagFoldersOf } from '../../../src/domain/flags/index.js'
 import {
   explainArrival,
   Reach,
   TurnTimes,
-  type KnownUnit,
+  type KnownReplica,
 } from '../../../src/domain/rollouts/index.js'
 import { roundsOf } from '../../../src/domain/rollouts/arrival.js'
 import { queueKeyOf, queueOf, turnAt } from '../../../src/domain/rollouts/queue.js'
 
-const reportOf = (unit: string, kind: ReadMode['kind'] = 'environment'): UnitReport => ({
+const reportOf = (unit: string, kind: ReadMode['kind'] = 'environment'): ReplicaReport => ({
   unit,
   run: '0'.repeat(32),
   reads: ['/shop/'],
@@ -19,7 +19,7 @@ const reportOf = (unit: string, kind: ReadMode['kind'] = 'environment'): UnitRep
   readMode: { kind, service: 'shop', hasIdentity: false },
 })
 
-function unitOf(name: string, kind?: ReadMode['kind']): KnownUnit {
+function replicaOf(name: string, kind?: ReadMode['kind']): KnownReplica {
   const { unit, reads, revision, readMode } = reportOf(name, kind)
   const times = { startedAt: 0, revisionSince: 0, heardAt: 0 }
   return {
@@ -34,25 +34,25 @@ function unitOf(name: string, kind?: ReadMode['kind']): KnownUnit {
   }
 }
 
-const said = (units: readonly KnownUnit[], times = new TurnTimes()): string =>
-  atOnce(explainArrival(units, times.msOf)).join(' ')
+const said = (replicas: readonly KnownReplica[], times = new TurnTimes()): string =>
+  atOnce(explainArrival(replicas, times.msOf)).join(' ')
 
 await t.test('the time follows from the slowest healthy turn with the last change', async (t) => {
   const times = new TurnTimes()
-  const units = ['a', 'b', 'c'].map((name) => unitOf(name))
+  const replicas = ['a', 'b', 'c'].map((name) => replicaOf(name))
   const after = (
     revision: number,
     seconds: number,
-    end: Partial<UnitReport> = {},
+    end: Partial<ReplicaReport> = {},
     signer = 'shop',
   ): string => {
     const report = { ...reportOf('earlier'), person: 'shop' }
     for (const at of [0, 500])
       times.hear(signer, { ...report, turn: { state: 'taking', revision } }, at)
     times.hear(signer, { ...report, ...end }, seconds * 1000)
-    return said(units, times)
+    return said(replicas, times)
   }
-  t.match(said(units), /3 replicas of shop .* a few at a time, in up to 3 rounds. .* not known/)
+  t.match(said(replicas), /3 replicas of shop .* a few at a time, in up to 3 rounds. .* not known/)
   t.match(after(6, 1, {}, 'stranger'), 'not known')
   t.match(after(6, 1, { presence: 'left' }), 'not known')
   t.match(after(6, 1, { problem: { kind: 'failing', revision: 6 } }), 'not known')
@@ -62,7 +62,7 @@ await t.test('the time follows from the slowest healthy turn with the last chang
 })
 
 await t.test('only the library is promised a change within seconds', async (t) => {
-  const library = unitOf('a', 'library')
+  const library = replicaOf('a', 'library')
   t.match(said([library]), '1 replica within seconds')
   t.match(said([]), 'not known')
   for (const fields of [
@@ -81,12 +81,14 @@ await t.test('the number of rounds is that of the real queue', async (t) => {
     paths: ['/shop/a'],
   })
   for (const size of [1, 3, 7, 8, 20, 250]) {
-    let units = Array.from({ length: size }, (_, n) => unitOf(`unit-${n}`))
+    let replicas = Array.from({ length: size }, (_, n) => replicaOf(`unit-${n}`))
     let rounds = 0
-    for (; rounds <= size && units.some(({ revision }) => revision < 9); rounds++) {
-      const queue = atOnce(queueOf(units, [{ reach, applied: 90 }]))
-      units = units.map((unit) =>
-        turnAt(queue, queueKeyOf(unit), 0).state === 'go' ? { ...unit, revision: 9 } : unit,
+    for (; rounds <= size && replicas.some(({ revision }) => revision < 9); rounds++) {
+      const queue = atOnce(queueOf(replicas, [{ reach, applied: 90 }]))
+      replicas = replicas.map((replica) =>
+        turnAt(queue, queueKeyOf(replica), 0).state === 'go'
+          ? { ...replica, revision: 9 }
+          : replica,
       )
     }
     t.equal(roundsOf(size), rounds, `${size} replicas`)
@@ -100,7 +102,7 @@ await t.test('what a local port serves needs no turn, unless a variable comes wi
     live: flagFoldersOf(['/shop/']),
   }
   const saidOf = (...paths: readonly string[]): string =>
-    atOnce(explainArrival([{ ...unitOf('a'), readMode }], new TurnTimes().msOf, paths)).join()
+    atOnce(explainArrival([{ ...replicaOf('a'), readMode }], new TurnTimes().msOf, paths)).join()
   t.match(saidOf('/shop/flags/a', '/mail/POOL'), 'within seconds, without a restart')
   t.match(saidOf('/shop/flags/a', '/shop/POOL'), 'restarts or reloads for it')
   t.end()

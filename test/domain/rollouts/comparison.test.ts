@@ -1,13 +1,13 @@
 /** The rules by which a node follows a comparison, one transition in each row. */
 import t from 'tap'
 import type { ReportedAttempt } from '../../../src/core/approval/index.js'
-import type { KnownUnit } from '../../../src/domain/rollouts/index.js'
+import type { KnownReplica } from '../../../src/domain/rollouts/index.js'
 import {
   advanceComparison,
   beginComparison,
   chooseReplica,
-  type Comparison,
-  type Symptom,
+  type RolloutComparison,
+  type ComparisonSymptom,
 } from '../../../src/domain/rollouts/verdict/comparison.js'
 
 const changeId = 'ab'.repeat(16)
@@ -22,7 +22,7 @@ const earlier = (health: Health): Says => ({ kind: 'earlier', changeId, health }
 const approved = (health: Health): Says => ({ kind: 'approved', changeId, health })
 
 /** The replicas are named 0, 1 and so on. With a failure, those that say nothing have recovered. */
-function replicasOf(symptom: Symptom, says: readonly Says[]): readonly KnownUnit[] {
+function replicasOf(symptom: ComparisonSymptom, says: readonly Says[]): readonly KnownReplica[] {
   const problem = { kind: 'failing', revision: 2, since: ago(600), why: '' } as const
   return says.map((comparison, at) => ({
     unit: String(at),
@@ -39,7 +39,7 @@ function replicasOf(symptom: Symptom, says: readonly Says[]): readonly KnownUnit
   }))
 }
 
-type Phase = Comparison['phase']
+type Phase = RolloutComparison['phase']
 const trying: Phase = { kind: 'trying', triedMs: 20_000 }
 const wellFor = (seconds: number) => ({ from: ago(seconds), to: nowMs })
 const recovered = (seconds: number): Phase => ({ kind: 'recovered', well: wellFor(seconds) })
@@ -58,7 +58,7 @@ const relapsed = (seconds: number, afterMs = 1000): Phase => ({
 })
 
 /** Returns the next phase, or how the comparison has ended. */
-function after(symptom: Symptom, phase: Phase, says: readonly Says[]): string {
+function after(symptom: ComparisonSymptom, phase: Phase, says: readonly Says[]): string {
   const replicas = replicasOf(symptom, [earlier('starting'), offer])
   const beginning = { changeId, until: Infinity, raisedSince: ago(600), nowMs: ago(300) }
   const begun = beginComparison(replicas[0]!, replicas, beginning)
@@ -69,7 +69,7 @@ function after(symptom: Symptom, phase: Phase, says: readonly Says[]): string {
 const well = earlier('healthy')
 
 // prettier-ignore
-const table: readonly (readonly [what: string, Symptom, Phase, says: readonly Says[], next: string])[] = [
+const table: readonly (readonly [what: string, ComparisonSymptom, Phase, says: readonly Says[], next: string])[] = [
   ['the first is starting', 'failure', trying, [earlier('starting'), offer], '→ trying'],
   ['it recovers', 'failure', trying, [well, offer], '→ recovered'],
   ['the earlier values do not help', 'failure', trying, [earlier('failing'), offer], 'cleared'],

@@ -1,16 +1,16 @@
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
-import { isCure, selectionOf, type KnownUnit } from '../../../src/domain/rollouts/index.js'
-import { evaluated, fleet, naming, rollout, trouble, unit } from './fleet.js'
+import { isCure, selectionOf, type KnownReplica } from '../../../src/domain/rollouts/index.js'
+import { evaluated, fleet, naming, rollout, trouble, replica } from './fleet.js'
 
-const cured = unit('first', { revision: 11, cure: { failedWith: 5, revision: 11 } })
-const failing = unit('second', trouble('failing', 5, 0))
-const cures = (...units: readonly KnownUnit[]): boolean =>
-  atOnce(isCure(evaluated(rollout(naming('first')), units).reporters, 90))
+const cured = replica('first', { revision: 11, cure: { failedWith: 5, revision: 11 } })
+const failing = replica('second', trouble('failing', 5, 0))
+const cures = (...replicas: readonly KnownReplica[]): boolean =>
+  atOnce(isCure(evaluated(rollout(naming('first')), replicas).reporters, 90))
 
 t.ok(cures(cured, failing), 'a replica has recovered with it, and another fails without it')
-t.notOk(cures(cured, unit('second')), 'the other has recovered too')
-t.notOk(cures(unit('first', { revision: 11 }), failing), 'the first was healthy before')
+t.notOk(cures(cured, replica('second')), 'the other has recovered too')
+t.notOk(cures(replica('first', { revision: 11 }), failing), 'the first was healthy before')
 t.notOk(
   cures({ ...cured, cure: { failedWith: 5, revision: 5 } }, failing),
   'or had recovered before',

@@ -5,13 +5,13 @@ import {
   failureOf,
   Reach,
   selectionOf,
-  type KnownUnit,
+  type KnownReplica,
 } from '../../../src/domain/rollouts/index.js'
-import type { DeliveredChange } from '../../../src/domain/rollouts/reach.js'
-import { evaluated, fleet, naming, problem, rollout, unit } from './fleet.js'
+import type { ReachedDelivery } from '../../../src/domain/rollouts/reach.js'
+import { evaluated, fleet, naming, problem, rollout, replica } from './fleet.js'
 
-/** The other change, which selects the unit at that revision. */
-function other(index: number | null, fields: Partial<DeliveredChange> = {}): Reach {
+/** The other change, which selects the replica at that revision. */
+function other(index: number | null, fields: Partial<ReachedDelivery> = {}): Reach {
   const selections = index === null ? [] : [{ cutPpm: 0, units: ['a'], index }]
   const { delivery } = rollout({
     changeId: 'd'.repeat(32),
@@ -21,7 +21,7 @@ function other(index: number | null, fields: Partial<DeliveredChange> = {}): Rea
   return new Reach({ delivery, paths: ['/prod/b'], addsValues: true, ...fields })
 }
 
-function failing(wellRevision: number): KnownUnit {
+function failing(wellRevision: number): KnownReplica {
   const first = problem('failing', 11).problem
   const times = {
     lastAt: first.since,
@@ -31,10 +31,10 @@ function failing(wellRevision: number): KnownUnit {
     isRepeated: false,
   }
   const trouble = { first, revisions: [11], wellRevision, ...times }
-  return unit('a', { revision: 11, problem: first, trouble })
+  return replica('a', { revision: 11, problem: first, trouble })
 }
 
-function isBlamed(one: KnownUnit, second: Reach): boolean {
+function isBlamed(one: KnownReplica, second: Reach): boolean {
   const { reporters, criteria } = evaluated(rollout(naming('a')), [one], second)
   return atOnce(failureOf(reporters, criteria)) !== null
 }

@@ -1,16 +1,16 @@
-/** Units and a staged change, for tests of the pure evaluation. The change is activated at revision 10. */
+/** Replicas and a staged change, for tests of the pure evaluation. The change is activated at revision 10. */
 import type {
   Delivery,
   Selection,
   ReadMode,
   Stage,
-  UnitProblemKind,
+  ReplicaProblemKind,
 } from '../../../src/core/approval/index.js'
 import { atOnce, mapInSteps, type Steps } from '../../../src/base/steps.js'
 import type { History } from '../../../src/domain/rollouts/blame.js'
 import { Reach } from '../../../src/domain/rollouts/reach.js'
-import { standingsOf } from '../../../src/domain/rollouts/standing.js'
-import type { KnownUnit } from '../../../src/domain/rollouts/types.js'
+import { progressOfReplicas } from '../../../src/domain/rollouts/standing.js'
+import type { KnownReplica } from '../../../src/domain/rollouts/types.js'
 import { reportersOf } from '../../../src/domain/rollouts/stage-evidence.js'
 
 export const canary = [{ name: 'canary', value: 'yes' }]
@@ -22,7 +22,7 @@ export const ofService = (service: string): ReadMode => ({
 export const shares = (...percents: number[]): Stage[] =>
   [...percents, 100].map((share) => ({ share, bake: '1m' }))
 
-export function unit(name: string, fields: Partial<KnownUnit> = {}): KnownUnit {
+export function replica(name: string, fields: Partial<KnownReplica> = {}): KnownReplica {
   const person = fields.person ?? 'shop'
   return {
     unit: name,
@@ -38,25 +38,25 @@ export function unit(name: string, fields: Partial<KnownUnit> = {}): KnownUnit {
   }
 }
 
-export const fleet = (count: number, fields: Partial<KnownUnit> = {}): KnownUnit[] =>
-  Array.from({ length: count }, (_, n) => unit(`${fields.person ?? 'shop'}-${n}`, fields))
+export const fleet = (count: number, fields: Partial<KnownReplica> = {}): KnownReplica[] =>
+  Array.from({ length: count }, (_, n) => replica(`${fields.person ?? 'shop'}-${n}`, fields))
 
-/** These units, as a registry gives them. */
-export const listed = (units: readonly KnownUnit[]): Steps<KnownUnit[]> =>
-  mapInSteps(units, (one) => one)
+/** These replicas, as a registry gives them. */
+export const listed = (replicas: readonly KnownReplica[]): Steps<KnownReplica[]> =>
+  mapInSteps(replicas, (one) => one)
 
 /** A problem that began at that revision, and in the second after it. */
-export const problem = (kind: UnitProblemKind, revision: number, since = revision * 1000) => ({
+export const problem = (kind: ReplicaProblemKind, revision: number, since = revision * 1000) => ({
   problem: { kind, revision, since },
 })
 
-/** The same, for a unit that had been healthy with that revision for some time. */
+/** The same, for a replica that had been healthy with that revision for some time. */
 export function trouble(
-  kind: UnitProblemKind,
+  kind: ReplicaProblemKind,
   revision: number,
   healthyMs: number,
   since = 50_000,
-): Required<Pick<KnownUnit, 'revision' | 'problem' | 'trouble'>> {
+): Required<Pick<KnownReplica, 'revision' | 'problem' | 'trouble'>> {
   const { problem: first } = problem(kind, revision, since)
   return {
     revision,
@@ -111,11 +111,11 @@ export function selecting(reach: Reach, added: Selection | null, index: number):
 }
 
 /** Revision n is applied in second n. Everybody counts but `stranger`. */
-export function evaluated(reach: Reach, units: readonly KnownUnit[], ...others: Reach[]) {
+export function evaluated(reach: Reach, replicas: readonly KnownReplica[], ...others: Reach[]) {
   const revisionAt = (time: number): number => Math.floor(time / 1000)
   const history: History = { changes: [reach, ...others], revisionAt }
   const criteria = { delivery: reach.change.delivery, applied: 90, history }
-  const standings = atOnce(standingsOf(reach, units))
+  const standings = atOnce(progressOfReplicas(reach, replicas))
   const reporters = atOnce(reportersOf(standings, ({ person }) => person !== 'stranger', criteria))
   return { standings, reporters, criteria, history }
 }

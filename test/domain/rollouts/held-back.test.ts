@@ -1,15 +1,15 @@
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
-import { queueKeyOf, queueOf, turnAt, UnitRegistry } from '../../../src/domain/rollouts/index.js'
-import type { KnownUnit } from '../../../src/domain/rollouts/types.js'
+import { queueKeyOf, queueOf, turnAt, ReplicaRegistry } from '../../../src/domain/rollouts/index.js'
+import type { KnownReplica } from '../../../src/domain/rollouts/types.js'
 import { failureOf } from '../../../src/domain/rollouts/stage-evidence.js'
-import { evaluated, fleet, inTurn, plainChange, problem, unit } from './fleet.js'
+import { evaluated, fleet, inTurn, plainChange, problem, replica } from './fleet.js'
 
 const changes = [10, 20, 30, 40].map((index) => plainChange(index))
 
-/** The state of a unit that holds back 10 and 20 with each change. A `!` marks the changes that would be rolled back. */
-function verdicts(fields: Partial<KnownUnit>): string {
-  const one = unit('shop-1', { revision: 30, heldBack: [10, 20], ...fields })
+/** The state of a replica that holds back 10 and 20 with each change. A `!` marks the changes that would be rolled back. */
+function verdicts(fields: Partial<KnownReplica>): string {
+  const one = replica('shop-1', { revision: 30, heldBack: [10, 20], ...fields })
   return changes
     .map((change) => {
       const { standings, reporters, criteria } = evaluated(change, [one], ...changes)
@@ -43,7 +43,7 @@ await t.test('a unit that lists nothing, and has gone past what it refuses', asy
     'restarts in its turn',
   )
 
-  const registry = new UnitRegistry({ startedAt: 0 })
+  const registry = new ReplicaRegistry({ startedAt: 0 })
   const refused = { kind: 'refused', revision: 20 } as const
   const seen: (string | undefined)[] = []
   for (let second = 1; second <= 10; second++) {

@@ -1,19 +1,19 @@
 // @integration
-/** The list of units while reports go on arriving between its steps. */
+/** The list of replicas while reports go on arriving between its steps. */
 import fc from 'fast-check'
 import t from 'tap'
-import type { UnitReport } from '../../../src/core/approval/index.js'
+import type { ReplicaReport } from '../../../src/core/approval/index.js'
 import { atOnce, type Steps } from '../../../src/base/steps.js'
-import { UnitRegistry, type KnownUnit } from '../../../src/domain/rollouts/index.js'
+import { ReplicaRegistry, type KnownReplica } from '../../../src/domain/rollouts/index.js'
 
 const size = 300
 
 function setup(): {
-  registry: UnitRegistry
-  hear: (n: number, fields?: Partial<UnitReport>) => void
+  registry: ReplicaRegistry
+  hear: (n: number, fields?: Partial<ReplicaReport>) => void
 } {
-  const registry = new UnitRegistry({ startedAt: 0 })
-  const hear = (n: number, fields: Partial<UnitReport> = {}): void => {
+  const registry = new ReplicaRegistry({ startedAt: 0 })
+  const hear = (n: number, fields: Partial<ReplicaReport> = {}): void => {
     const units = [{ unit: `shop-${n}`, reads: ['/prod/'], revision: 5, ...fields }]
     registry.take({ person: 'shop', everyMs: 1000, units }, 0)
   }
@@ -21,7 +21,7 @@ function setup(): {
   return { registry, hear }
 }
 
-function begun(registry: UnitRegistry): Steps<readonly KnownUnit[]> {
+function begun(registry: ReplicaRegistry): Steps<readonly KnownReplica[]> {
   const steps = registry.units()
   if (steps.next().done === true) throw new Error('The list took one step.')
   return steps
@@ -32,7 +32,7 @@ const report = fc.record({
   unit: fc.constantFrom(0, 70, 150, 299, 300, 301).map((n) => `shop-${n}`),
   revision: fc.constantFrom(5, 6),
   run: fc.constantFrom('a', 'b'),
-  fate: fc.constantFrom<Partial<UnitReport>>(
+  fate: fc.constantFrom<Partial<ReplicaReport>>(
     {},
     {},
     { presence: 'left' },
@@ -44,7 +44,7 @@ const report = fc.record({
 type Event = typeof report extends fc.Arbitrary<infer One> ? One : never
 
 /** Returns a function that lets time pass in the registry, and then has it hear the report. */
-function player(registry: UnitRegistry): (event: Event) => void {
+function player(registry: ReplicaRegistry): (event: Event) => void {
   let at = 0
   return ({ fate, relay, afterMs, ...fields }) => {
     atOnce(registry.advance((at += afterMs)))
@@ -57,9 +57,11 @@ function player(registry: UnitRegistry): (event: Event) => void {
 await t.test(
   'whatever happens between its steps, it shows the units as they were when it began',
   (t) => {
-    // The time at which a relay was heard, and the trouble of a service, belong to no one unit.
-    const shown = (units: readonly KnownUnit[]): string[] =>
-      units.map((unit) => JSON.stringify({ ...unit, heardAt: undefined, isSettling: undefined }))
+    // The time at which a relay was heard, and the trouble of a service, belong to no one replica.
+    const shown = (replicas: readonly KnownReplica[]): string[] =>
+      replicas.map((replica) =>
+        JSON.stringify({ ...replica, heardAt: undefined, isSettling: undefined }),
+      )
     const events = fc.array(report, { maxLength: 12, size: 'max' })
     fc.assert(
       fc.property(events, fc.array(events, { minLength: 8 }), (before, meanwhile) => {
@@ -80,7 +82,7 @@ await t.test(
 
 await t.test('a unit does not look heard by the report that tells of its failure', (t) => {
   const { registry } = setup()
-  const relay = (at: number, fields: Partial<UnitReport> = {}): void => {
+  const relay = (at: number, fields: Partial<ReplicaReport> = {}): void => {
     const units = [{ unit: 'far', reads: ['/prod/'], revision: 5, ...fields }]
     registry.take({ person: 'shop', source: 'edge', at, everyMs: 1000, relays: 1, units }, at)
   }
@@ -116,7 +118,7 @@ await t.test('a list that has failed is made again', (t) => {
     if (isBroken) throw new Error('The state cannot be read.')
     return true
   }
-  const registry = new UnitRegistry({ startedAt: 0, standsIn })
+  const registry = new ReplicaRegistry({ startedAt: 0, standsIn })
   const units = [{ unit: 'shop-1', person: 'shop', reads: ['/prod/'], revision: 5 }]
   for (const person of ['edge-1', 'edge-2']) registry.take({ person, everyMs: 1000, units }, 0)
   t.throws(() => atOnce(registry.units()), /cannot be read/)

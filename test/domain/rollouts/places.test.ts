@@ -1,22 +1,22 @@
-/** Units that leave or fail, from their reports to the verdict. Revision n is applied in second n. */
+/** Replicas that leave or fail, from their reports to the verdict. Revision n is applied in second n. */
 import t from 'tap'
-import type { UnitReport } from '../../../src/core/approval/index.js'
+import type { ReplicaReport } from '../../../src/core/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import {
   failureOf,
   lackOf,
-  lacksUnit,
+  lacksReplica,
   selectionOf,
-  UnitRegistry,
+  ReplicaRegistry,
   type Reach,
 } from '../../../src/domain/rollouts/index.js'
 import { evaluated, naming, plainChange, rollout } from './fleet.js'
 
-type Fields = Partial<UnitReport>
+type Fields = Partial<ReplicaReport>
 
 class Fleet {
-  readonly #registry = new UnitRegistry({ startedAt: 0 })
-  readonly #running = new Map<string, UnitReport>()
+  readonly #registry = new ReplicaRegistry({ startedAt: 0 })
+  readonly #running = new Map<string, ReplicaReport>()
   #second = 5
 
   constructor(size: number) {
@@ -28,22 +28,22 @@ class Fleet {
     return this.says(unit, fields)
   }
 
-  says(unit: string, fields: Fields = {}): this {
-    const report = { ...this.#running.get(unit)!, ...fields }
-    this.#running.set(unit, report)
+  says(replica: string, fields: Fields = {}): this {
+    const report = { ...this.#running.get(replica)!, ...fields }
+    this.#running.set(replica, report)
     this.#registry.take({ person: 'shop', everyMs: 1000, units: [report] }, this.#second * 1000)
     return this
   }
 
-  ends(unit: string, last: Fields = { presence: 'left' }): this {
-    this.says(unit, last).#running.delete(unit)
+  ends(replica: string, last: Fields = { presence: 'left' }): this {
+    this.says(replica, last).#running.delete(replica)
     return this
   }
 
   until(second: number): this {
     while (this.#second < second) {
       this.#second += 1
-      for (const unit of this.#running.keys()) this.says(unit)
+      for (const replica of this.#running.keys()) this.says(replica)
       atOnce(this.#registry.advance(this.#second * 1000))
     }
     return this
@@ -53,7 +53,7 @@ class Fleet {
     const { reporters, criteria } = evaluated(reach, atOnce(this.#registry.units()), ...others)
     if (atOnce(failureOf(reporters, criteria)) !== null) return 'fails'
     if (reach.change.delivery.stages === undefined) return 'stays'
-    if (!atOnce(lacksUnit(reporters, criteria.delivery)))
+    if (!atOnce(lacksReplica(reporters, criteria.delivery)))
       return atOnce(lackOf(reporters, criteria)) ?? 'is good'
     return `selects ${atOnce(selectionOf(reach, reporters, 10))?.units.join() ?? 'nobody'}`
   }

@@ -1,14 +1,14 @@
-/** The registry of units, on a clock that the test moves. */
+/** The registry of replicas, on a clock that the test moves. */
 import t from 'tap'
-import type { UnitReport } from '../../../src/core/approval/index.js'
+import type { ReplicaReport } from '../../../src/core/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import {
   shownProblemOf,
-  UnitRegistry,
+  ReplicaRegistry,
   type RegistryOptions,
 } from '../../../src/domain/rollouts/index.js'
 
-const unit = (fields: Partial<UnitReport> = {}): UnitReport => ({
+const replica = (fields: Partial<ReplicaReport> = {}): ReplicaReport => ({
   unit: 'shop-1',
   reads: ['/prod/'],
   revision: 5,
@@ -16,10 +16,10 @@ const unit = (fields: Partial<UnitReport> = {}): UnitReport => ({
 })
 
 function setup(options: Partial<RegistryOptions> = {}) {
-  const registry = new UnitRegistry({ startedAt: 0, ...options })
-  const own = (at: number, fields?: Partial<UnitReport>, through: string | null = null) =>
-    registry.take({ person: 'shop', everyMs: 1000, units: [unit(fields)] }, at, through)
-  const relayed = (person: string, at: number, units: readonly UnitReport[], relays = 1) =>
+  const registry = new ReplicaRegistry({ startedAt: 0, ...options })
+  const own = (at: number, fields?: Partial<ReplicaReport>, through: string | null = null) =>
+    registry.take({ person: 'shop', everyMs: 1000, units: [replica(fields)] }, at, through)
+  const relayed = (person: string, at: number, units: readonly ReplicaReport[], relays = 1) =>
     registry.take({ person, source: person, at, everyMs: 1000, relays, units }, at)
   const statesAt = (at: number): readonly string[] => {
     atOnce(registry.advance(at))
@@ -51,8 +51,8 @@ await t.test('silence after a failure is shown as a death, and judged as silence
   t.strictSame(shown(direct), [{ kind: 'died', revision: 5, why: 'exit code 3', since: 0 }])
 
   const behind = setup()
-  behind.relayed('edge', 0, [unit(failing)])
-  behind.relayed('edge', 5000, [unit({ problem: { kind: 'silent', revision: 5 } })])
+  behind.relayed('edge', 0, [replica(failing)])
+  behind.relayed('edge', 5000, [replica({ problem: { kind: 'silent', revision: 5 } })])
   t.match(shown(behind), [{ kind: 'died', why: 'exit code 3' }], 'behind a relay too')
 
   const lost = setup()
@@ -115,8 +115,8 @@ await t.test('a new run is a death, unless the old one has left or still reports
 
 await t.test('the units of a silent relay are unknown, and its other readers are gone', (t) => {
   const { relayed, statesAt } = setup()
-  const reader = unit({ unit: 'old', presence: 'unreporting' })
-  relayed('edge', 0, [unit(), unit({ presence: 'unreporting' }), reader])
+  const reader = replica({ unit: 'old', presence: 'unreporting' })
+  relayed('edge', 0, [replica(), replica({ presence: 'unreporting' }), reader])
   relayed('edge', 3000, [])
   t.same(statesAt(7000), ['well', 'unreporting'])
   t.same(statesAt(7001), ['unknown'])
@@ -126,11 +126,11 @@ await t.test('the units of a silent relay are unknown, and its other readers are
 await t.test('only a relay that stands in for another hides its silence', (t) => {
   const { registry, relayed, statesAt } = setup({ standsIn: (signer) => signer === 'edge-b' })
   const problem = { kind: 'silent', revision: 5, forMs: 3000 } as const
-  relayed('edge-a', 9000, [unit({ person: 'shop', problem })])
+  relayed('edge-a', 9000, [replica({ person: 'shop', problem })])
   t.match(atOnce(registry.units()), [{ problem: { since: 6000 } }])
-  relayed('stranger', 9000, [unit({ person: 'shop' })])
+  relayed('stranger', 9000, [replica({ person: 'shop' })])
   t.same(statesAt(9000), ['well', 'silent'])
-  relayed('edge-b', 9100, [unit({ person: 'shop' })])
+  relayed('edge-b', 9100, [replica({ person: 'shop' })])
   t.same(statesAt(9100), ['well'])
   t.end()
 })
@@ -138,7 +138,7 @@ await t.test('only a relay that stands in for another hides its silence', (t) =>
 await t.test('no relay hides a problem that a live unit reports in another way', (t) => {
   const { own, relayed, statesAt } = setup({ standsIn: () => true })
   own(0, { problem: { kind: 'failing', revision: 5 } })
-  relayed('liar', 100, [unit({ person: 'shop', revision: 9 })])
+  relayed('liar', 100, [replica({ person: 'shop', revision: 9 })])
   t.same(statesAt(100), ['well', 'failing'])
   t.end()
 })
@@ -147,7 +147,7 @@ await t.test('a replay and a wrong clock change nothing', (t) => {
   const { registry } = setup()
   const take = (at: number, revision: number) =>
     registry.take(
-      { person: 'shop', source: 's', at, everyMs: 1000, units: [unit({ revision })] },
+      { person: 'shop', source: 's', at, everyMs: 1000, units: [replica({ revision })] },
       100,
     )
   const outcomes = [take(100, 1), take(100, 2), take(99, 3), take(60_101, 4)]
@@ -158,7 +158,7 @@ await t.test('a replay and a wrong clock change nothing', (t) => {
 
 await t.test('a signer that fills the registry leaves room for the others', (t) => {
   const { registry, own, relayed } = setup({ unitsPerSignerMax: 200, unitsMax: 200 })
-  const many = Array.from({ length: 201 }, (_one, at) => unit({ unit: `made-up-${at}` }))
+  const many = Array.from({ length: 201 }, (_one, at) => replica({ unit: `made-up-${at}` }))
   t.equal(relayed('flood', 0, many), 'full')
   t.equal(own(0), 'taken')
   t.equal(atOnce(registry.units()).length, 201)
@@ -168,17 +168,17 @@ await t.test('a signer that fills the registry leaves room for the others', (t) 
 await t.test('the view is complete when every relay is known, or after a while anyway', (t) => {
   const { registry, relayed } = setup()
   t.notOk(registry.isComplete(4999))
-  relayed('edge', 5000, [unit()], 2)
+  relayed('edge', 5000, [replica()], 2)
   t.notOk(registry.isComplete(5000))
   t.ok(registry.isComplete(35_000))
-  relayed('edge', 6000, [unit({ unit: 'shop-2' })], 2)
+  relayed('edge', 6000, [replica({ unit: 'shop-2' })], 2)
   t.ok(registry.isComplete(6000))
   t.end()
 })
 
 await t.test('a killed unit that returns with more or fewer prefixes takes its own place', (t) => {
   const [one, both] = [['/prod/shop/'], ['/prod/shared/', '/prod/shop/']]
-  function isReplaced(reads: string[], next: Partial<UnitReport>, ranBeside = false): boolean {
+  function isReplaced(reads: string[], next: Partial<ReplicaReport>, ranBeside = false): boolean {
     const { registry, own, statesAt } = setup()
     own(0, { run: 'a', reads })
     if (ranBeside) own(0, { run: 'b', ...next })

@@ -6,10 +6,10 @@ import {
   decodePlainReport,
   limits,
   type ReportDetails,
-  type UnitReport,
+  type ReplicaReport,
 } from '../../../src/core/approval/index.js'
 import type { JsonObject } from '../../../src/core/signing/index.js'
-import { detailsOf, UnitRegistry } from '../../../src/domain/rollouts/index.js'
+import { detailsOf, ReplicaRegistry } from '../../../src/domain/rollouts/index.js'
 import { configMethods } from '../../../src/wire/index.js'
 
 const plain = { unit: 'shop-1', reads: ['/prod/shop/'], revision: 1 }
@@ -40,7 +40,7 @@ const every: Required<ReportDetails> = {
   requests: { total: 12, errors: 1, durations: [10, 0, 2] },
 }
 
-const labelled = (...labels: readonly (readonly [string, string])[]): UnitReport => ({
+const labelled = (...labels: readonly (readonly [string, string])[]): ReplicaReport => ({
   ...plain,
   labels: labels.map(([name, value]) => ({ name: `countersign/${name}`, value })),
 })
@@ -50,8 +50,8 @@ function faultOf(fields: JsonObject): unknown {
   return decoded.kind === 'ok' ? undefined : decoded.refusal.details?.['field']
 }
 
-function relayed(report: UnitReport): UnitReport {
-  const relay = new UnitRegistry({ startedAt: 0 })
+function relayed(report: ReplicaReport): ReplicaReport {
+  const relay = new ReplicaRegistry({ startedAt: 0 })
   relay.take({ person: 'shop', everyMs: 1000, units: [report] }, 0)
   const [passed] = [...relay.keys()].flatMap((key) => relay.reportOf(key, 0) ?? [])
   return passed ?? plain
@@ -62,14 +62,14 @@ await t.test('every detail reaches a node by gRPC and through a relay', async (t
   const sent = { everyMs: 2000, units: [{ ...plain, ...every }] }
   t.strictSame(request.decode(request.encode(sent)), sent)
   t.equal(decodePlainReport(sent).kind, 'ok')
-  const node = new UnitRegistry({ startedAt: 0 })
+  const node = new ReplicaRegistry({ startedAt: 0 })
   node.take({ person: 'edge', everyMs: 1000, units: [relayed({ ...plain, ...every })] }, 0)
   t.hasStrict(atOnce(node.units()), [every])
 })
 
 await t.test('a relay passes on at once that a detail has changed', async (t) => {
   let changes = 0
-  const relay = new UnitRegistry({ startedAt: 0, changed: () => (changes += 1) })
+  const relay = new ReplicaRegistry({ startedAt: 0, changed: () => (changes += 1) })
   const counts = [{}, {}, { heldBack: [2] }, { heldBack: [2] }].map((details, at) => {
     relay.take({ person: 'shop', everyMs: 1000, units: [{ ...plain, ...details }] }, at)
     return changes

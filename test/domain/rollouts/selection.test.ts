@@ -5,9 +5,9 @@ import { limits, rolloutPosition } from '../../../src/core/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import {
   lackOf,
-  lacksUnit,
+  lacksReplica,
   selectionOf,
-  type KnownUnit,
+  type KnownReplica,
   type Reach,
 } from '../../../src/domain/rollouts/index.js'
 import '../../support/property-seed.js'
@@ -20,14 +20,14 @@ import {
   rollout,
   selecting,
   shares,
-  unit,
+  replica,
 } from './fleet.js'
 
-const select = (reach: Reach, units: readonly KnownUnit[], share = 10) =>
-  atOnce(selectionOf(reach, evaluated(reach, units).reporters, share))
+const select = (reach: Reach, replicas: readonly KnownReplica[], share = 10) =>
+  atOnce(selectionOf(reach, evaluated(reach, replicas).reporters, share))
 
-const reachedOf = (reach: Reach, units: readonly KnownUnit[]) =>
-  units.filter((one) => reach.deliveredAt(one) !== undefined)
+const reachedOf = (reach: Reach, replicas: readonly KnownReplica[]) =>
+  replicas.filter((one) => reach.deliveredAt(one) !== undefined)
 
 const changeIds = fc.nat().map((n) => n.toString(16).padStart(32, '0'))
 const percents = fc.integer({ min: 1, max: 60 })
@@ -40,14 +40,14 @@ await t.test('a stage has a unit of each service, and beyond those no more than 
       const fleets = counts.map((count, n) =>
         fleet(count, { person: `service${n}`, readMode: ofService(`service${n}`) }),
       )
-      const units = fleets.flat()
+      const replicas = fleets.flat()
       const before = rollout({ changeId, stages: shares(share) })
-      const after = selecting(before, select(before, units, share), 11)
-      const { length } = reachedOf(after, units)
-      const isServed = (own: KnownUnit[]) => reachedOf(after, own).length > 0
+      const after = selecting(before, select(before, replicas, share), 11)
+      const { length } = reachedOf(after, replicas)
+      const isServed = (own: KnownReplica[]) => reachedOf(after, own).length > 0
       return (
         length >= 1 &&
-        length <= Math.max(fleets.length, (units.length * share) / 100) &&
+        length <= Math.max(fleets.length, (replicas.length * share) / 100) &&
         fleets.every(isServed)
       )
     }),
@@ -57,9 +57,9 @@ await t.test('a stage has a unit of each service, and beyond those no more than 
 })
 
 await t.test('the order in which a node has heard the units does not matter', (t) => {
-  const units = [...fleet(12), ...fleet(15, { person: 'cart' })]
-  const expected = JSON.stringify(select(rollout(), units))
-  const orders = fc.shuffledSubarray(units, { minLength: units.length })
+  const replicas = [...fleet(12), ...fleet(15, { person: 'cart' })]
+  const expected = JSON.stringify(select(rollout(), replicas))
+  const orders = fc.shuffledSubarray(replicas, { minLength: replicas.length })
   fc.assert(fc.property(orders, (order) => JSON.stringify(select(rollout(), order)) === expected))
   t.pass()
   t.end()
@@ -70,9 +70,9 @@ await t.test('a liar adds at most one unit to the signed share, and displaces no
   const names = [...honest, ...fleet(100, { person: 'liar' })].map((one) => one.unit)
   fc.assert(
     fc.property(changeIds, fc.subarray(names), (changeId, claimed) => {
-      const units = [...honest, ...claimed.map((name) => unit(name, { person: 'liar' }))]
+      const replicas = [...honest, ...claimed.map((name) => replica(name, { person: 'liar' }))]
       let reach = rollout({ changeId })
-      for (const index of [11, 12, 13]) reach = selecting(reach, select(reach, units), index)
+      for (const index of [11, 12, 13]) reach = selecting(reach, select(reach, replicas), index)
       const reached = reachedOf(reach, honest)
       const beyond = reached.filter((one) => rolloutPosition(changeId, one.unit) >= 100_000)
       // One of them may stand in for the honest reporter.
@@ -90,9 +90,9 @@ await t.test(
     const early = fleet(3000, { person: 'liar' }).filter(
       (one) => first.positionOf(one.unit) < 10_000,
     )
-    const units = [...fleet(10), ...early]
-    const selected = selecting(first, select(first, units), 11)
-    const next = selecting(selected, select(selected, units, 50), 20)
+    const replicas = [...fleet(10), ...early]
+    const selected = selecting(first, select(first, replicas), 11)
+    const next = selecting(selected, select(selected, replicas, 50), 20)
     t.ok(reachedOf(next, fleet(10)).length > reachedOf(selected, fleet(10)).length)
     t.end()
   },
@@ -101,10 +101,10 @@ await t.test(
 await t.test('a stage names another unit only if its own has left or had an older problem', (t) => {
   const reach = rollout(naming('chosen'))
   const cases = [
-    ['pending', [unit('chosen')], 0],
-    ['failing with the change', [unit('chosen', problem('failing', 11))], 0],
-    ['silent with the change', [unit('chosen', problem('silent', 11))], 0],
-    ['failing before', [unit('chosen', problem('failing', 5))], 1],
+    ['pending', [replica('chosen')], 0],
+    ['failing with the change', [replica('chosen', problem('failing', 11))], 0],
+    ['silent with the change', [replica('chosen', problem('silent', 11))], 0],
+    ['failing before', [replica('chosen', problem('failing', 5))], 1],
     ['left', [], 1],
   ] as const
   for (const [name, chosen, added] of cases) {
@@ -115,22 +115,22 @@ await t.test('a stage names another unit only if its own has left or had an olde
 })
 
 await t.test('if all units fail already, one gets the change and no second', (t) => {
-  const units = fleet(12, problem('failing', 5))
-  const once = selecting(rollout(), select(rollout(), units), 11)
-  t.equal(reachedOf(once, units).length, 1)
-  t.equal(select(once, units), null)
+  const replicas = fleet(12, problem('failing', 5))
+  const once = selecting(rollout(), select(rollout(), replicas), 11)
+  t.equal(reachedOf(once, replicas).length, 1)
+  t.equal(select(once, replicas), null)
   t.end()
 })
 
 await t.test('only live readers of its paths whose reporter counts are selected', (t) => {
-  const units = [
-    unit('a', { reads: ['/other/'] }),
-    unit('b', { presence: 'unknown' }),
-    unit('c', { presence: 'unreporting' }),
-    unit('d', problem('silent', 10)),
-    unit('e', { person: 'stranger' }),
+  const replicas = [
+    replica('a', { reads: ['/other/'] }),
+    replica('b', { presence: 'unknown' }),
+    replica('c', { presence: 'unreporting' }),
+    replica('d', problem('silent', 10)),
+    replica('e', { person: 'stranger' }),
   ]
-  t.equal(select(rollout(), units), null)
+  t.equal(select(rollout(), replicas), null)
   t.end()
 })
 
@@ -150,21 +150,21 @@ await t.test('no key passes a share stage alone, and the honest unit is selected
     fc.property(changeIds, sizes, many, honestOnes, liars, (changeId, size, count, own, lie) => {
       const honest = fleet(size, own)
       const invented = Array.from({ length: count }, (_, n) =>
-        unit(`ghost-${n}`, { ...lie, revision: 11 }),
+        replica(`ghost-${n}`, { ...lie, revision: 11 }),
       )
-      const lackIn = (reach: Reach, units: readonly KnownUnit[]) => {
-        const { reporters, criteria } = evaluated(reach, units)
+      const lackIn = (reach: Reach, replicas: readonly KnownReplica[]) => {
+        const { reporters, criteria } = evaluated(reach, replicas)
         return atOnce(lackOf(reporters, criteria))
       }
-      const units = [...honest, ...invented]
+      const replicas = [...honest, ...invented]
       const before = rollout({ changeId })
       const onlyInvented = rollout({ changeId, ...naming('ghost-0') })
-      const after = selecting(before, select(before, units), 11)
+      const after = selecting(before, select(before, replicas), 11)
       const applied = [...fleet(size, { ...own, revision: 11 }), ...invented]
       return (
-        lackIn(onlyInvented, units) !== null &&
+        lackIn(onlyInvented, replicas) !== null &&
         reachedOf(after, honest).length > 0 &&
-        lackIn(after, units) !== null &&
+        lackIn(after, replicas) !== null &&
         lackIn(after, applied) === null
       )
     }),
@@ -175,13 +175,13 @@ await t.test('no key passes a share stage alone, and the honest unit is selected
 
 await t.test('a reporter that appears during a stage gets one unit selected', (t) => {
   const reach = rollout(naming('shop-0'))
-  const units = [...fleet(3), ...fleet(3, { person: 'cart' })]
+  const replicas = [...fleet(3), ...fleet(3, { person: 'cart' })]
   const lacks = (one: Reach) =>
-    atOnce(lacksUnit(evaluated(one, units).reporters, one.change.delivery))
-  const after = selecting(reach, select(reach, units), 12)
+    atOnce(lacksReplica(evaluated(one, replicas).reporters, one.change.delivery))
+  const after = selecting(reach, select(reach, replicas), 12)
   t.same([lacks(reach), lacks(after)], [true, false])
-  t.match(reachedOf(after, units), [{ person: 'shop' }, { person: 'cart' }])
-  t.equal(reachedOf(after, units).length, 2)
+  t.match(reachedOf(after, replicas), [{ person: 'shop' }, { person: 'cart' }])
+  t.equal(reachedOf(after, replicas).length, 2)
   t.end()
 })
 
@@ -189,10 +189,14 @@ await t.test('a liar that appears under one honest name after another gains one 
   const honest = fleet(9)
   let reach = selecting(rollout(), select(rollout(), honest), 11)
   for (const [turn, { unit: name }] of honest.entries()) {
-    reach = selecting(reach, select(reach, [...honest, unit(name, { person: 'liar' })]), 12 + turn)
+    reach = selecting(
+      reach,
+      select(reach, [...honest, replica(name, { person: 'liar' })]),
+      12 + turn,
+    )
   }
   t.equal(reachedOf(reach, honest).length, 2)
-  const withNewcomer = [...honest, unit('cart-0', { person: 'cart' })]
+  const withNewcomer = [...honest, replica('cart-0', { person: 'cart' })]
   t.same(select(reach, withNewcomer)?.units, ['cart-0'], 'a name of its own is still selected')
   t.end()
 })

@@ -5,24 +5,36 @@ import {
   failureOf,
   lackOf,
   selectionOf,
-  type KnownUnit,
+  type KnownReplica,
 } from '../../../src/domain/rollouts/index.js'
 import { serviceOf } from '../../../src/domain/rollouts/known-unit.js'
-import { evaluated, fleet, naming, ofService, problem, rollout, selecting, unit } from './fleet.js'
+import {
+  evaluated,
+  fleet,
+  naming,
+  ofService,
+  problem,
+  rollout,
+  selecting,
+  replica,
+} from './fleet.js'
 
 const readMode = { kind: 'environment', hasIdentity: false } as const
-const service = (person: string, count: number, fields: Partial<KnownUnit> = {}): KnownUnit[] =>
-  fleet(count, { person, reads: [`/${person}/`, '/prod/'], readMode, ...fields })
+const service = (
+  person: string,
+  count: number,
+  fields: Partial<KnownReplica> = {},
+): KnownReplica[] => fleet(count, { person, reads: [`/${person}/`, '/prod/'], readMode, ...fields })
 
-/** Returns the keys that have a unit in the stage once the nodes select no more. */
-function selectedKeys(units: readonly KnownUnit[]): ReadonlySet<string> {
+/** Returns the keys that have a replica in the stage once the nodes select no more. */
+function selectedKeys(replicas: readonly KnownReplica[]): ReadonlySet<string> {
   let reach = rollout()
   for (let index = 11; index < 16; index++) {
-    const { reporters } = evaluated(reach, units)
+    const { reporters } = evaluated(reach, replicas)
     reach = selecting(reach, atOnce(selectionOf(reach, reporters, 10)), index)
   }
   return new Set(
-    units.filter((one) => reach.deliveredAt(one) !== undefined).map(({ person }) => person),
+    replicas.filter((one) => reach.deliveredAt(one) !== undefined).map(({ person }) => person),
   )
 }
 
@@ -35,7 +47,7 @@ await t.test('each of twenty services gets a unit, also if it gives no name', as
 
 await t.test('a key with very many services leaves a unit to each of the others', async (t) => {
   const many = Array.from({ length: 100 }, (_, n) =>
-    unit(`a${n}`, { person: 'a', readMode: ofService(`a-${n}`) }),
+    replica(`a${n}`, { person: 'a', readMode: ofService(`a-${n}`) }),
   )
   const others = ['cart', 'shop', 'till', 'web'].flatMap((name) => service(name, 2))
   t.equal(selectedKeys([...many, ...others]).size, 5)
@@ -46,7 +58,7 @@ await t.test(
   async (t) => {
     const large = service('shop', 50, { revision: 11 })
     const reach = rollout(naming('cart-0', ...large.map((one) => one.unit)))
-    const verdict = (fields: Partial<KnownUnit>) => {
+    const verdict = (fields: Partial<KnownReplica>) => {
       const { reporters, criteria } = evaluated(reach, [...large, ...service('cart', 1, fields)])
       return [atOnce(lackOf(reporters, criteria)), atOnce(failureOf(reporters, criteria))?.reached]
     }
@@ -58,6 +70,6 @@ await t.test(
 )
 
 await t.test('services with one key and a common prefix are told apart by their own', async (t) => {
-  const units = ['shop', 'cart'].flatMap((name) => service(name, 2, { person: 'reporter' }))
-  t.equal(new Set(units.map(serviceOf)).size, 2)
+  const replicas = ['shop', 'cart'].flatMap((name) => service(name, 2, { person: 'reporter' }))
+  t.equal(new Set(replicas.map(serviceOf)).size, 2)
 })

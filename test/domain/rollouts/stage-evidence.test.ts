@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
-import type { KnownUnit, Reach } from '../../../src/domain/rollouts/index.js'
+import type { KnownReplica, Reach } from '../../../src/domain/rollouts/index.js'
 import { countsAgainst } from '../../../src/domain/rollouts/blame.js'
 import { recoveryOf } from '../../../src/domain/rollouts/recovery.js'
 import { failureOf, lackOf } from '../../../src/domain/rollouts/stage-evidence.js'
@@ -15,7 +15,7 @@ import {
   problem,
   rollout,
   shares,
-  unit,
+  replica,
 } from './fleet.js'
 
 const applied = { revision: 11 }
@@ -24,19 +24,19 @@ const silent = { ...applied, ...problem('silent', 11, 50_000), heardAt: 48_000 }
 const liar = { person: 'liar', ...applied }
 const selected = rollout(naming('a', 'b', ...fleet(30, liar).map((one) => one.unit)))
 
-function lack(reach: Reach, units: readonly KnownUnit[], heardSince?: number) {
-  const { reporters, criteria } = evaluated(reach, units)
+function lack(reach: Reach, replicas: readonly KnownReplica[], heardSince?: number) {
+  const { reporters, criteria } = evaluated(reach, replicas)
   return atOnce(lackOf(reporters, criteria, heardSince))
 }
 
-function failed(reach: Reach, units: readonly KnownUnit[]): number {
-  const { reporters, criteria } = evaluated(reach, units)
+function failed(reach: Reach, replicas: readonly KnownReplica[]): number {
+  const { reporters, criteria } = evaluated(reach, replicas)
   return atOnce(failureOf(reporters, criteria))?.failed.length ?? 0
 }
 
 await t.test('a problem counts against the last change that reached the unit before it', (t) => {
   const changes = [plainChange(10), plainChange(20, '/prod/b'), plainChange(30, '/other/a')]
-  const cases: readonly (readonly [string, Partial<KnownUnit>, readonly number[]])[] = [
+  const cases: readonly (readonly [string, Partial<KnownReplica>, readonly number[]])[] = [
     ['failing before both', { revision: 30, ...problem('failing', 5) }, []],
     ['failing with the first', { revision: 30, ...problem('failing', 15) }, [10]],
     [
@@ -54,7 +54,7 @@ await t.test('a problem counts against the last change that reached the unit bef
   ]
   for (const [name, fields, expected] of cases) {
     const blamed = changes.filter((change) => {
-      const { standings, history } = evaluated(change, [unit('a', fields)], ...changes)
+      const { standings, history } = evaluated(change, [replica('a', fields)], ...changes)
       return standings.some((one) => countsAgainst(one, history))
     })
     t.same(
@@ -69,8 +69,12 @@ await t.test('a problem counts against the last change that reached the unit bef
 await t.test(
   'a problem that begins after a rollback does not count against an earlier change',
   (t) => {
-    const units = [unit('a', { revision: 25, ...problem('failing', 25) })]
-    const { standings, history } = evaluated(plainChange(10), units, plainChange(8, '/prod/b', 20))
+    const replicas = [replica('a', { revision: 25, ...problem('failing', 25) })]
+    const { standings, history } = evaluated(
+      plainChange(10),
+      replicas,
+      plainChange(8, '/prod/b', 20),
+    )
     t.notOk(standings.some((one) => countsAgainst(one, history)))
     t.end()
   },
@@ -80,29 +84,45 @@ await t.test('what a share stage lacks', (t) => {
   const older = problem('failing', 5)
   const lost = { signer: 'edge', person: 'cart', presence: 'unknown' } as const
   const gone = { ...lost, heardAt: 5000 }
-  const cases: readonly (readonly [string, readonly KnownUnit[], RegExp | null])[] = [
+  const cases: readonly (readonly [string, readonly KnownReplica[], RegExp | null])[] = [
     ['no replica', [], /no replica that reads/],
-    ['only a stranger', [unit('a', { ...applied, person: 'stranger' })], /no replica that reads/],
+    [
+      'only a stranger',
+      [replica('a', { ...applied, person: 'stranger' })],
+      /no replica that reads/,
+    ],
     ['only other units', fleet(3), /not selected/],
-    ['one pending', [unit('a', applied), unit('b')], /1 of 2 replicas of shop/],
-    ['both applied', [unit('a', applied), unit('b', applied), ...fleet(3)], null],
-    ['behind a silent edge', [unit('a', { ...applied, presence: 'unknown' })], /0 of 1/],
-    ['one behind an edge that was gone before', [unit('a', applied), unit('c', gone)], null],
-    ['one behind an edge that has gone since', [unit('a', applied), unit('c', lost)], /such as c$/],
-    ['only one that has gone since', [unit('c', lost)], /out of contact, such as c$/],
-    ['silent', [unit('a', silent)], /0 of 1/],
-    ['pending among invented units', [unit('a'), ...fleet(30, liar)], /0 of 1 replicas of shop/],
-    ['one gone before the change', [unit('a', applied), unit('b', problem('silent', 5))], null],
-    ['one failing before the change', [unit('a', applied), unit('b', older)], null],
-    ['one in an older crash loop', [unit('a', applied), unit('b', problem('died', 5))], null],
-    ['its only unit failing before', [unit('b', older), ...fleet(3)], /has been healthy with it/],
-    ['all failing before', [unit('a', older), unit('b', older)], /has been healthy with it/],
+    ['one pending', [replica('a', applied), replica('b')], /1 of 2 replicas of shop/],
+    ['both applied', [replica('a', applied), replica('b', applied), ...fleet(3)], null],
+    ['behind a silent edge', [replica('a', { ...applied, presence: 'unknown' })], /0 of 1/],
+    ['one behind an edge that was gone before', [replica('a', applied), replica('c', gone)], null],
+    [
+      'one behind an edge that has gone since',
+      [replica('a', applied), replica('c', lost)],
+      /such as c$/,
+    ],
+    ['only one that has gone since', [replica('c', lost)], /out of contact, such as c$/],
+    ['silent', [replica('a', silent)], /0 of 1/],
+    ['pending among invented units', [replica('a'), ...fleet(30, liar)], /0 of 1 replicas of shop/],
+    [
+      'one gone before the change',
+      [replica('a', applied), replica('b', problem('silent', 5))],
+      null,
+    ],
+    ['one failing before the change', [replica('a', applied), replica('b', older)], null],
+    ['one in an older crash loop', [replica('a', applied), replica('b', problem('died', 5))], null],
+    [
+      'its only unit failing before',
+      [replica('b', older), ...fleet(3)],
+      /has been healthy with it/,
+    ],
+    ['all failing before', [replica('a', older), replica('b', older)], /has been healthy with it/],
   ]
-  for (const [name, units, expected] of cases) {
-    if (expected === null) t.equal(lack(selected, units), null, name)
-    else t.match(lack(selected, units), expected, name)
+  for (const [name, replicas, expected] of cases) {
+    if (expected === null) t.equal(lack(selected, replicas), null, name)
+    else t.match(lack(selected, replicas), expected, name)
   }
-  t.match(lack(selected, [unit('a', applied)], 100_001), /0 of 1/, 'not heard recently')
+  t.match(lack(selected, [replica('a', applied)], 100_001), /0 of 1/, 'not heard recently')
   t.end()
 })
 
@@ -112,66 +132,67 @@ await t.test('a stage that can add nobody passes on the units of the earlier one
     stages: shares(10, 50),
     moves: [{ index: 10 }, { index: 20 }],
   })
-  t.equal(lack(second, [unit('a', applied)]), null)
-  t.match(lack(second, [unit('a', applied), unit('b')]), /not selected/)
+  t.equal(lack(second, [replica('a', applied)]), null)
+  t.match(lack(second, [replica('a', applied), replica('b')]), /not selected/)
   t.end()
 })
 
 await t.test('a label stage waits for the labelled units of every reporter', (t) => {
   const reach = rollout({ stages: [{ labels: canary, bake: '1m' }, ...shares()] })
   const labelled = { labels: canary }
-  const invented = unit('x', { ...liar, ...labelled })
+  const invented = replica('x', { ...liar, ...labelled })
   t.equal(lack(reach, fleet(3)), 'no reporting replica has canary=yes')
   t.equal(
-    lack(reach, [unit('a', { ...labelled, ...problem('failing', 5) })]),
+    lack(reach, [replica('a', { ...labelled, ...problem('failing', 5) })]),
     'no healthy replica has canary=yes',
   )
-  t.match(lack(reach, [unit('a', labelled), invented]), /0 of 1 replicas of shop/)
-  t.equal(lack(reach, [unit('a', { ...labelled, ...applied }), ...fleet(3)]), null)
+  t.match(lack(reach, [replica('a', labelled), invented]), /0 of 1 replicas of shop/)
+  t.equal(lack(reach, [replica('a', { ...labelled, ...applied }), ...fleet(3)]), null)
   t.end()
 })
 
 await t.test('when a change has failed', (t) => {
   const all = plainChange(11)
-  const cases: readonly (readonly [string, Reach, readonly KnownUnit[], number])[] = [
-    ['one of ten', all, [unit('a', failing), ...fleet(9, applied)], 0],
-    ['one of nine', all, [unit('a', failing), ...fleet(8, applied)], 1],
+  const cases: readonly (readonly [string, Reach, readonly KnownReplica[], number])[] = [
+    ['one of ten', all, [replica('a', failing), ...fleet(9, applied)], 0],
+    ['one of nine', all, [replica('a', failing), ...fleet(8, applied)], 1],
     [
       'a replica with its own key',
       all,
-      [unit('a', { ...failing, person: 'a' }), ...fleet(50, applied)],
+      [replica('a', { ...failing, person: 'a' }), ...fleet(50, applied)],
       1,
     ],
-    ['among older failures', all, [unit('a', failing), ...fleet(20, problem('failing', 5))], 1],
-    ['a stranger', all, [unit('a', { ...failing, person: 'stranger' })], 0],
-    ['silent alone', selected, [unit('a', silent), ...fleet(9)], 1],
-    ['silent like the others', selected, [unit('a', silent), ...fleet(9, silent)], 0],
+    ['among older failures', all, [replica('a', failing), ...fleet(20, problem('failing', 5))], 1],
+    ['a stranger', all, [replica('a', { ...failing, person: 'stranger' })], 0],
+    ['silent alone', selected, [replica('a', silent), ...fleet(9)], 1],
+    ['silent like the others', selected, [replica('a', silent), ...fleet(9, silent)], 0],
     [
       'the others are overdue too',
       selected,
-      [unit('a', silent), ...fleet(9, { heardAt: 51_000 })],
+      [replica('a', silent), ...fleet(9, { heardAt: 51_000 })],
       0,
     ],
-    ['failing while others are silent', selected, [unit('a', failing), ...fleet(9, silent)], 1],
+    ['failing while others are silent', selected, [replica('a', failing), ...fleet(9, silent)], 1],
   ]
-  for (const [name, reach, units, expected] of cases) t.equal(failed(reach, units), expected, name)
+  for (const [name, reach, replicas, expected] of cases)
+    t.equal(failed(reach, replicas), expected, name)
   t.end()
 })
 
 await t.test('units of another reporter hide neither a failure nor a lack', (t) => {
-  const states = fc.constantFrom<Partial<KnownUnit>>(
+  const states = fc.constantFrom<Partial<KnownReplica>>(
     {},
     applied,
     failing,
     silent,
     problem('died', 5),
   )
-  const unitsOf = (person: string) =>
+  const replicasOf = (person: string) =>
     fc
       .array(fc.tuple(fc.constantFrom('a', 'b', 'c', 'liar-1', 'liar-2'), states))
-      .map((rows) => rows.map(([name, state]) => unit(name, { ...state, person })))
+      .map((rows) => rows.map(([name, state]) => replica(name, { ...state, person })))
   fc.assert(
-    fc.property(unitsOf('shop'), unitsOf('liar'), (honest, invented) => {
+    fc.property(replicasOf('shop'), replicasOf('liar'), (honest, invented) => {
       const all = [...honest, ...invented]
       const isHeld = lack(selected, honest)?.includes('replicas of shop') === true
       return (
@@ -186,19 +207,23 @@ await t.test('units of another reporter hide neither a failure nor a lack', (t) 
 
 await t.test('when a rollback has recovered', (t) => {
   const restored = { revision: 20 }
-  const cases: readonly (readonly [string, readonly KnownUnit[], string])[] = [
+  const cases: readonly (readonly [string, readonly KnownReplica[], string])[] = [
     ['no replica', [], 'nobody had it'],
-    ['the old values', [unit('a', restored)], 'all'],
-    ['still the change', [unit('a', applied)], 'few'],
-    ['still failing', [unit('a', { ...failing, ...restored })], 'few'],
-    ['restarted with the old values', [unit('a', { ...restored, ...problem('died', 11) })], 'all'],
-    ['restarted with the change', [unit('a', { ...applied, ...problem('died', 11) })], 'few'],
-    ['died with the old values', [unit('a', { ...restored, ...problem('died', 20) })], 'few'],
-    ['an older failure', [unit('a', restored), unit('b', problem('failing', 5))], 'all'],
-    ['one of ten silent', [unit('a', silent), ...fleet(9, restored)], 'most'],
+    ['the old values', [replica('a', restored)], 'all'],
+    ['still the change', [replica('a', applied)], 'few'],
+    ['still failing', [replica('a', { ...failing, ...restored })], 'few'],
+    [
+      'restarted with the old values',
+      [replica('a', { ...restored, ...problem('died', 11) })],
+      'all',
+    ],
+    ['restarted with the change', [replica('a', { ...applied, ...problem('died', 11) })], 'few'],
+    ['died with the old values', [replica('a', { ...restored, ...problem('died', 20) })], 'few'],
+    ['an older failure', [replica('a', restored), replica('b', problem('failing', 5))], 'all'],
+    ['one of ten silent', [replica('a', silent), ...fleet(9, restored)], 'most'],
   ]
-  for (const [name, units, expected] of cases) {
-    const { reporters, criteria } = evaluated(plainChange(11, '/prod/a', 20), units)
+  for (const [name, replicas, expected] of cases) {
+    const { reporters, criteria } = evaluated(plainChange(11, '/prod/a', 20), replicas)
     t.equal(atOnce(recoveryOf(reporters, criteria)), expected, name)
   }
   t.end()

@@ -1,14 +1,14 @@
-/** Which failures count against a change. Unless a row says otherwise, units fail in second 50. */
+/** Which failures count against a change. Unless a row says otherwise, replicas fail in second 50. */
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
 import {
   Verdicts,
   findOutsideCauses,
-  type KnownUnit,
+  type KnownReplica,
   type Reach,
-  type Trouble,
+  type RolloutTrouble,
 } from '../../../src/domain/rollouts/index.js'
-import { evaluated, naming, plainChange, problem, rollout, trouble, unit } from './fleet.js'
+import { evaluated, naming, plainChange, problem, rollout, trouble, replica } from './fleet.js'
 
 const cache = { person: 'cache', reads: ['/cache/'] }
 const sharing = { reads: ['/prod/', '/shared/'] }
@@ -18,11 +18,11 @@ const comparison = {
   health: 'starting',
 } as const
 const neverRan = { hasTakenChange: false, wellRevision: 0, earliestRevision: 0 }
-const altered = (known: ReturnType<typeof trouble>, fields: Partial<Trouble>) => ({
+const altered = (known: ReturnType<typeof trouble>, fields: Partial<RolloutTrouble>) => ({
   ...known,
   trouble: { ...known.trouble, ...fields },
 })
-const kinds: Readonly<Record<string, Partial<KnownUnit>>> = {
+const kinds: Readonly<Record<string, Partial<KnownReplica>>> = {
   well: { revision: 11 },
   'fails-at-once': trouble('failing', 11, 0),
   'fails-late': trouble('failing', 11, 20_000),
@@ -72,7 +72,7 @@ function verdictOn(reach: Reach, fleet: string, setting: Setting = {}): string {
   } = setting
   const units = fleet
     .split(' ')
-    .map((kind, at) => unit(`shop-${at}`, { ...kinds[kind], heardAt: nowMs }))
+    .map((kind, at) => replica(`shop-${at}`, { ...kinds[kind], heardAt: nowMs }))
   const { history } = evaluated(reach, units, ...others)
   const get = (path: string) => {
     const name = path.split('/')[3] ?? ''

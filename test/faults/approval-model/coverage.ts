@@ -4,7 +4,7 @@ import { proposeBody } from '../../../src/core/approval/bodies/propose.js'
 import { policyDocument } from '../../../src/core/approval/documents/policy.js'
 import { readersRow } from '../../../src/core/approval/documents/readers.js'
 import { standingRow } from '../../../src/core/approval/documents/standing.js'
-import { listLeafFields, type Check } from '../../../src/core/approval/forms/shape.js'
+import { listLeafFields, type FormCheck } from '../../../src/core/approval/forms/shape.js'
 import { featureLevelMax } from '../../../src/core/approval/index.js'
 import type { Outcome, Step } from './history.js'
 import { exceptions, standingExceptions } from './model/exceptions.js'
@@ -24,10 +24,10 @@ const deeds: readonly Deed['what'][] = [
 ]
 
 /** A decoder names the words that it takes when it refuses another. */
-const wordsOf = (check: Check): readonly string[] =>
+const wordsOf = (check: FormCheck): readonly string[] =>
   /must be one of (.*)/.exec(check('?', '')?.message ?? '')?.[1]?.split(', ') ?? []
 
-const fieldsOf = (document: Check, name: string): readonly string[] =>
+const fieldsOf = (document: FormCheck, name: string): readonly string[] =>
   listLeafFields(document, name).flatMap(([field, check]) => [
     field,
     ...wordsOf(check).map((word) => `${field}=${word}`),

@@ -29,12 +29,12 @@ export type Message = (Proposal | Statement) & {
   readonly more?: Readonly<Record<string, Json>>
 }
 
-/** The units of one sender say that they fail with a change. Only what the detectors make of it goes into the log. */
+/** The replicas of one sender say that they fail with a change. Only what the detectors make of it goes into the log. */
 export interface Report {
   readonly word: 'report'
   readonly by: string
   readonly change: number
-  /** The senders whose units run it well. */
+  /** The senders whose replicas run it well. */
   readonly healthy?: readonly string[]
 }
 

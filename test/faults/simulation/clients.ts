@@ -1,5 +1,5 @@
 /** Clients that write unique values and read them back. Each has one operation in flight at a time. */
-import type { Entry, NodeId, Output } from '../../../src/core/raft/index.js'
+import type { Entry, NodeId, RaftOutput } from '../../../src/core/raft/index.js'
 import type { History } from './history.js'
 import type { SimulationOptions } from './options.js'
 import type { SeededRandom } from '../../support/random.js'
@@ -50,7 +50,7 @@ export class Clients {
     for (let client = 0; client < this.options.clients; client += 1) this.next()
   }
 
-  output(node: SimNode, output: Output): void {
+  output(node: SimNode, output: RaftOutput): void {
     if (output.leadership?.leader === node.id) this.leaderHint = node.id
     for (const outcome of output.proposals) {
       const operation = this.open.get(outcome.id)

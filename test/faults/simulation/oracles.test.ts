@@ -1,6 +1,6 @@
 /** The observer itself, on orders of events that few seeds reach. */
 import t from 'tap'
-import { logIndex, term, type Output, type RaftOptions } from '../../../src/core/raft/index.js'
+import { logIndex, term, type RaftOutput, type RaftOptions } from '../../../src/core/raft/index.js'
 import { bytes, electionTicksMax, optionsOf } from '../../core/raft/group.js'
 import { ObservedRaft } from './cluster/observed-raft.js'
 import { LogView } from './log-view.js'
@@ -19,8 +19,8 @@ function observed(change: Partial<RaftOptions> = {}) {
 }
 
 /** The disk writes at once; nothing is reported as applied. */
-function drain(raft: ObservedRaft): readonly Output[] {
-  const outputs: Output[] = []
+function drain(raft: ObservedRaft): readonly RaftOutput[] {
+  const outputs: RaftOutput[] = []
   for (let output = raft.takeOutput(); output !== null; output = raft.takeOutput()) {
     outputs.push(output)
     if (output.persist !== null) raft.step({ kind: 'persisted', token: output.persist.token })

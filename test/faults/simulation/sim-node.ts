@@ -12,7 +12,7 @@ import {
   type Event,
   type Message,
   type NodeId,
-  type Output,
+  type RaftOutput,
   type PersistEffect,
   type RaftFacts,
   type RaftOptions,
@@ -50,7 +50,7 @@ export interface SimContext {
 
 /** The node events that clients listen to. */
 export interface NodeListener {
-  readonly output: (node: SimNode, output: Output) => void
+  readonly output: (node: SimNode, output: RaftOutput) => void
   readonly applied: (node: SimNode, entry: Entry) => void
   readonly died: (node: SimNode) => void
 }

@@ -2,7 +2,7 @@
 /** What a node serves on its ports once it knows that it was removed, and whose word it takes for that. */
 import t, { type Test } from 'tap'
 import { connect } from '../../../src/client/api/index.js'
-import type { ClusterNode } from '../../../src/server/node/cluster-node.js'
+import type { ServingNode } from '../../../src/server/node/cluster-node.js'
 import { startStatus } from '../../../src/server/api/status-port/index.js'
 import { startApi } from '../../../src/server/api/grpc/index.js'
 import { encodeCanonical, type Json } from '../../../src/core/signing/index.js'
@@ -19,7 +19,7 @@ async function startCluster(t: Test): Promise<InProcessCluster> {
   return cluster
 }
 
-async function openPorts(t: Test, node: ClusterNode) {
+async function openPorts(t: Test, node: ServingNode) {
   const listen = '127.0.0.1:0'
   const api = await startApi({ node, listen, tls: 'plaintext', limits: { stopGraceMs: 10 } })
   const http = await startStatus({ node, listen })

@@ -666,9 +666,10 @@ const promotions: readonly Story[] = [
       scene.document('policies', promotingPolicy(scene))
       const source = scene.set({ 'try/a': 1 })
       const changeId = scene.set({ 'live/a': 1 })
-      return (['unwell', 'well'] as const).map((units) => {
+      return (['unwell', 'well'] as const).map((replicas) => {
         harness.tick(hour)
-        for (const node of [1, 2]) tally(harness, node, source, stood(harness, source, hour, units))
+        for (const node of [1, 2])
+          tally(harness, node, source, stood(harness, source, hour, replicas))
         return harness.state(changeId)
       })
     },

@@ -15,7 +15,7 @@ import {
   type Json,
 } from '../../../src/core/signing/index.js'
 import { AuditHarness } from './audit-harness.js'
-import { detectors, signalOf, watched } from './watched-changes.js'
+import { detectors, metricOf, watched } from './watched-changes.js'
 import { exampleAgent, group, json, keyOf, minute, person, policy, rule } from './harness.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave', 'erin']
@@ -38,7 +38,7 @@ const governed: readonly Readonly<Record<string, Json>>[] = [
   { '/sys/services/shop': service(['/prod/a']) },
   { '/sys/services/shop': service(['/prod/**']) },
   { '/sys/services/shop': null },
-  { '/sys/signals/errors': signalOf(['east', 'west']) },
+  { '/sys/signals/errors': metricOf(['east', 'west']) },
   { '/sys/signals/errors': null },
   { '/sys/schemas/a': json({ paths: ['/prod/**'], schema: { maximum: 3 } }) },
   { '/sys/schemas/a': json({ paths: ['/prod/a'], schema: { type: 'integer' } }) },

@@ -4,7 +4,7 @@ import { restoreName, stateOldCluster, type OldCluster } from '../../../src/core
 import { cosign, type Cosigner } from '../../../src/core/audit/index.js'
 import { renderSignatureLine, type Signer } from '../../../src/core/signing/index.js'
 import { PreviousValues, Receipts } from '../../../src/server/node/certification/receipts.js'
-import type { ReceiptLevel } from '../../../src/server/node/ports/index.js'
+import type { ServedReceiptLevel } from '../../../src/server/node/ports/index.js'
 import {
   decodeReceiptFile,
   type Receipt,
@@ -73,7 +73,7 @@ export class ReceiptHarness extends AuditHarness {
 
   async receiptBytes(
     changeId: string,
-    level: ReceiptLevel = 'certified',
+    level: ServedReceiptLevel = 'certified',
     lineage = false,
   ): Promise<Uint8Array> {
     const found = this.machine.reads.evidence(changeId, lineage)
@@ -108,7 +108,7 @@ export class ReceiptHarness extends AuditHarness {
     })
   }
 
-  async receipt(changeId: string, level?: ReceiptLevel, lineage = false): Promise<Receipt> {
+  async receipt(changeId: string, level?: ServedReceiptLevel, lineage = false): Promise<Receipt> {
     const decoded = decodeReceiptFile(await this.receiptBytes(changeId, level, lineage))
     if (decoded.kind === 'refused') throw new Error(decoded.why)
     if (decoded.value.kind !== 'receipt') throw new Error(`it is of kind ${decoded.value.kind}`)
@@ -120,7 +120,7 @@ export class ReceiptHarness extends AuditHarness {
     this.#witness = { name, signer }
   }
 
-  #noteOf(level: ReceiptLevel): string | null {
+  #noteOf(level: ServedReceiptLevel): string | null {
     const note = this.machine.audit()?.certified?.note ?? null
     if (level === 'certified' || note === null) return note
     if (this.#witness === null) return null

@@ -5,9 +5,9 @@ import type { Applied } from '../../../src/core/state-machine/index.js'
 import type { AuditHarness } from './audit-harness.js'
 import { emergency } from './emergencies.js'
 import { minute } from './harness.js'
-import { approvers, inEurope, plan, units } from './staged-changes.js'
+import { approvers, inEurope, plan, replicas } from './staged-changes.js'
 
-const some = units.slice(0, 6)
+const some = replicas.slice(0, 6)
 export const viewers: readonly (Reader | 'tree' | undefined)[] = [
   ...some,
   ...some.map(inEurope),

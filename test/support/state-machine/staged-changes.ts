@@ -52,7 +52,7 @@ export function startRollout(
 }
 
 /** Enough readers that some are in the first tenth of a rollout and some are not. */
-export const units = Array.from({ length: 40 }, (_, n): Reader => ({ unit: `shop-${n}` }))
+export const replicas = Array.from({ length: 40 }, (_, n): Reader => ({ unit: `shop-${n}` }))
 
 export const inEurope = (reader: Reader): Reader => ({
   ...reader,

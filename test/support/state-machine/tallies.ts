@@ -1,4 +1,4 @@
-/** A cluster whose stages under `/prod/` wait for reports of units, and the tallies of its three detectors. */
+/** A cluster whose stages under `/prod/` wait for reports of replicas, and the tallies of its three detectors. */
 import type { Rule, Selection, Stage } from '../../../src/core/approval/index.js'
 import { payloadType, signBody, type JsonObject } from '../../../src/core/signing/index.js'
 import type { Applied, Command } from '../../../src/core/state-machine/index.js'

@@ -46,9 +46,10 @@ export function signRecords(
   harness: StateMachineHarness,
   changeId: string,
   wellMs: number,
-  units?: 'unwell',
+  replicas?: 'unwell',
 ): void {
-  for (const node of [1, 2]) tally(harness, node, changeId, stood(harness, changeId, wellMs, units))
+  for (const node of [1, 2])
+    tally(harness, node, changeId, stood(harness, changeId, wellMs, replicas))
 }
 
 /** Sets a value in staging, and proposes and approves its promotion. */

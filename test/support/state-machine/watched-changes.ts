@@ -21,7 +21,7 @@ export const watched = {
 } as const satisfies Partial<Rule>
 
 /** Returns the signal that `watched` names, with independent sources. */
-export const signalOf = (sources: readonly string[]) =>
+export const metricOf = (sources: readonly string[]) =>
   json({
     name: 'errors',
     unit: '1/s',

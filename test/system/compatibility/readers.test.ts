@@ -135,7 +135,7 @@ for (const how of level > releasedLevel ? ['raised to'] : ['founded at']) {
     }
     t.match(await old(`exec ${prefix} -- printenv MODE`), /^on$/m, 'a new reader starts')
     const switchOff = `--set=${prefix}MODE=off --as=bob`
-    // A unit runs a value some seconds before its turn ends, and only a whole turn is timed.
+    // A replica runs a value some seconds before its turn ends, and only a whole turn is timed.
     await stage.until(
       'the turns to end',
       () => own(`preview ${switchOff}`),

@@ -254,7 +254,7 @@ await t.test('a stage waits for its engine, and a rollback reaches every engine'
   await cluster.carry('Wait for reports', { '/sys/policies/shop': { format: 1, rules: [rule] } })
   const first = await cluster.carry('Release', { [releasePath(target)]: version('old') })
 
-  async function unit(name: string) {
+  async function replica(name: string) {
     const { folder, kubectl, watching, run, read } = await team(t, name)
     const [plan, to] = [`${folder}/${name}.json`, `${folder}/${name}.yaml`]
     const written = () => readFile(to, 'utf8').catch(() => '')
@@ -288,7 +288,7 @@ await t.test('a stage waits for its engine, and a rollback reaches every engine'
       () => adoption(id),
       (now) => at(now, 'applied') === 2,
     )
-  const [canary, rest] = [await unit('canary'), await unit('rest')]
+  const [canary, rest] = [await replica('canary'), await replica('rest')]
   await Promise.all([canary.start(), rest.start(), canary.sync('old'), rest.sync('old')])
   await appliedByBoth(first)
 

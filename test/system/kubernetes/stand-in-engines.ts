@@ -7,7 +7,12 @@ import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { parseAllDocuments } from 'yaml'
 import { isHook } from '../../../src/domain/kubernetes/index.js'
-import { annotationOf, at, keyOf, nameOf } from '../../../src/daemons/kubernetes/apply/objects.js'
+import {
+  annotationOf,
+  at,
+  keyOf,
+  liveObjectName,
+} from '../../../src/daemons/kubernetes/apply/objects.js'
 import type { JsonObject } from '../../../src/core/signing/index.js'
 import type { Shop } from './manual-plans.js'
 import { definition } from './team.js'
@@ -112,7 +117,7 @@ export async function standInForArgo(shop: Shop): Promise<(outcome?: Outcome) =>
       'hook fails': 'Failed',
     }[outcome]
     const resources = (isApplied ? others : hooks).map((one) => ({
-      ...nameOf(one),
+      ...liveObjectName(one),
       namespace: shop.namespace,
       version: 'v1',
       status: 'Synced',

@@ -45,17 +45,20 @@ async function reported(id: string, text: string): Promise<void> {
   while (!(await countersign(`show ${id} --as=alice`)).stdout.includes(text)) await delay(100)
 }
 
-async function loads(unit: string, text: string): Promise<void> {
-  while (!read(`${unit}.loaded`).endsWith(`${text}\n`)) await delay(50)
+async function loads(replica: string, text: string): Promise<void> {
+  while (!read(`${replica}.loaded`).endsWith(`${text}\n`)) await delay(50)
 }
 
-function agent(t: Test, unit: string, options = '', fields: object = {}) {
-  const service = unit.replace(/-\d$/, '')
-  writeFileSync(at(`${unit}.template`), `{{ /live/${service}/size }} {{ /live/${service}/mode }}\n`)
-  const files = [{ template: `${unit}.template`, to: `${unit}.conf` }]
-  const plan = { service, files, reload: ['sh', 'reload.sh', unit], ...fields }
-  writeFileSync(at(`${unit}.json`), JSON.stringify(plan))
-  return start(t, `agent ${unit}.json --unit=${unit} --as=alice ${options}`.trim())
+function agent(t: Test, replica: string, options = '', fields: object = {}) {
+  const service = replica.replace(/-\d$/, '')
+  writeFileSync(
+    at(`${replica}.template`),
+    `{{ /live/${service}/size }} {{ /live/${service}/mode }}\n`,
+  )
+  const files = [{ template: `${replica}.template`, to: `${replica}.conf` }]
+  const plan = { service, files, reload: ['sh', 'reload.sh', replica], ...fields }
+  writeFileSync(at(`${replica}.json`), JSON.stringify(plan))
+  return start(t, `agent ${replica}.json --unit=${replica} --as=alice ${options}`.trim())
 }
 
 await countersign(`init --example --node=node-1=${host}`)
@@ -64,20 +67,20 @@ await change('--set-file=/sys/policies/live=rule.yaml')
 
 for (const service of ['probed', 'unprobed']) {
   await t.test(`a rollback to values that it has never tried: ${service}`, how, async (t) => {
-    const [set, unit] = [`--set=/live/${service}`, `${service}-1`]
+    const [set, replica] = [`--set=/live/${service}`, `${service}-1`]
     await change(`${set}/size=small ${set}/mode=fast`)
     await change(`${set}/size=typo`)
     await change(`${set}/size=second-typo`)
     const fix = await change(`${set}/size=large`)
-    writeFileSync(at(`${unit}.up`), '')
-    agent(t, unit, '', service === 'probed' ? { health: ['true'] } : {})
+    writeFileSync(at(`${replica}.up`), '')
+    agent(t, replica, '', service === 'probed' ? { health: ['true'] } : {})
     await reported(fix, '1 of 1')
     await countersign(`rollback ${fix} --as=alice --yes`)
-    await loads(unit, 'small fast')
+    await loads(replica, 'small fast')
     await change(`${set}/mode=safe`)
-    await loads(unit, 'small safe')
+    await loads(replica, 'small safe')
     t.equal(
-      read(`${unit}.loaded`).split('large').length,
+      read(`${replica}.loaded`).split('large').length,
       2,
       'the rolled-back value is not loaded again',
     )

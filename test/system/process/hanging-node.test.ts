@@ -26,8 +26,8 @@ await t.test('`countersign status` ends when a node hangs', async (t) => {
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding('utf8').on('data', (text: string) => (said += text))
   }
-  const [code, signal] = (await once(child, 'close')) as [number | null, string | null]
-  t.equal(signal, null, 'it ended by itself')
+  const [code, metric] = (await once(child, 'close')) as [number | null, string | null]
+  t.equal(metric, null, 'it ended by itself')
   t.equal(typeof code, 'number')
   t.match(said, /UNREACHABLE|NO_ANSWER|UNAVAILABLE/)
 })

@@ -101,7 +101,7 @@ for (const options of ['', '--stages']) {
     const proposed = await cs('propose --title Mail --set /prod/mail/MAIL=mx2')
     t.match(proposed, 'Not tried by cart, mail, till.')
     await carry('--set /prod/mail/MAIL=mx3')
-    await Promise.all([mail, cart, till].map((unit) => unit.says(/has mx3/)))
+    await Promise.all([mail, cart, till].map((replica) => replica.says(/has mx3/)))
     for (const id of changes) t.match(await cs(`show ${id}`), /state +ACTIVE/)
   })
 }

@@ -1,5 +1,5 @@
 // @slow
-/** Runs each command of docs/guides/on-call.md in its situation, on three real nodes with units that report. */
+/** Runs each command of docs/guides/on-call.md in its situation, on three real nodes with replicas that report. */
 import t from 'tap'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { approve, run } from '../../../cluster/testing/outages/shop-cluster.js'

@@ -57,12 +57,12 @@ async function approved(value: string, ...words: readonly string[]): Promise<str
 const use = (value: string, ...words: readonly string[]): Promise<string> =>
   countersign('propose', `--set=${mode}=${value}`, '--as=bob', ...words)
 
-const units = ['exec', 'agent', 'library'].flatMap((kind) => [`${kind}-1`, `${kind}-2`])
+const replicas = ['exec', 'agent', 'library'].flatMap((kind) => [`${kind}-1`, `${kind}-2`])
 
 async function allRun(value: string): Promise<void> {
   await cluster.until(
     `all replicas to run ${value}`,
-    () => Promise.resolve(units.map(read)),
+    () => Promise.resolve(replicas.map(read)),
     (all) => all.every((one) => one === value),
   )
   const { changeId } = (await client.get(mode)).value
@@ -70,7 +70,7 @@ async function allRun(value: string): Promise<void> {
     'their reports',
     () => client.adoption({ changeIds: [changeId] }),
     ({ value: [found] }) =>
-      found?.of === 'rollback' ? found.isComplete : found?.applied === units.length,
+      found?.of === 'rollback' ? found.isComplete : found?.applied === replicas.length,
   )
 }
 
@@ -164,11 +164,11 @@ await t.test('the rollback of a rollout does not bring back a value that has end
   const rollout = await approved('new', '--stage=10%:1h', '--stage=100%:1h')
   await cluster.until(
     'the first stage',
-    () => Promise.resolve(units.map(read)),
+    () => Promise.resolve(replicas.map(read)),
     (all) => all.includes('new'),
   )
   await countersign('withdraw', temporary, '--as=bob')
-  t.ok(units.map(read).includes('debug'))
+  t.ok(replicas.map(read).includes('debug'))
   await countersign('rollback', rollout, '--as=bob')
   await allRun('plain')
 })

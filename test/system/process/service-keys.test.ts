@@ -94,8 +94,8 @@ await t.test('one change registers both keys, also if join is interrupted', asyn
 
 await t.test('both keys read, and only the other one reports and takes turns', async (t) => {
   const { nodes, ca, clusterId } = await readClusterDirectory(folderOf('shop'))
-  const unit = { unit: 'shop-1', reads: ['/prod/shop/'], revision: 1 }
-  const report = { everyMs: 2000, units: [unit] }
+  const replica = { unit: 'shop-1', reads: ['/prod/shop/'], revision: 1 }
+  const report = { everyMs: 2000, units: [replica] }
   for (const keyIn of [trialKeyIn, mainKeyIn]) {
     const signer = await keyIn('shop')
     const readAs = { clusterId, person: 'shop', signer, isRequired: true }
@@ -119,7 +119,14 @@ await t.test('both keys read, and only the other one reports and takes turns', a
         client.report({ envelope: sign(composeReport({ ...head, ...report }), signer).envelope }),
       () => client.report(report),
       () =>
-        client.turn({ ...unit, person: '', relay: '', running: 1, waitedMs: 0, isInPlace: false }),
+        client.turn({
+          ...replica,
+          person: '',
+          relay: '',
+          running: 1,
+          waitedMs: 0,
+          isInPlace: false,
+        }),
     ]
     for (const call of calls) {
       await (keyIn === mainKeyIn ? t.resolves(call()) : t.rejects(call(), { code: 'KEY_USE' }))

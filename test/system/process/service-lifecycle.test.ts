@@ -92,7 +92,7 @@ writeFileSync(
   at('shop', 'server.js'),
   'console.log("started with", process.env.POOL); setInterval(() => {}, 1000)',
 )
-const unit = start('shop', 'exec -- node server.js')
+const replica = start('shop', 'exec -- node server.js')
 await awaitView((json) => json.includes('"health":"healthy"'))
 const rename = `services rename shop store ${identities('shop', 'shop-staging')} --as alice`
 
@@ -172,8 +172,8 @@ await t.test('one approval from each person renames it, and the old unit runs on
   t.notMatch(trial.text, /KEY_PENDING|USAGE/, 'the new trial key signs at the first attempt')
   await run(`withdraw ${tried} --as alice`)
   await t.rejects(run('services retire shop --as alice'), /still run/)
-  await unit.kill('SIGTERM')
-  t.equal((await unit.ended).text.match(/started with 5/g)?.length, 1)
+  await replica.kill('SIGTERM')
+  t.equal((await replica.ended).text.match(/started with 5/g)?.length, 1)
   await awaitView((json) => !json.includes('unreporting'))
   t.notMatch(
     await run('services retire shop --as alice'),

@@ -44,8 +44,8 @@ async function countersign(...words: readonly string[]): Promise<string> {
   return String(outcome.result['changeId'])
 }
 
-async function canary(unit: string, name: string): Promise<string> {
-  const stages = [`--stage=host=${unit}:1h`, '--stage=100%:1h']
+async function canary(replica: string, name: string): Promise<string> {
+  const stages = [`--stage=host=${replica}:1h`, '--stage=100%:1h']
   const id = await countersign(
     'propose',
     `--set=/prod/shop/${name}=new`,
@@ -57,13 +57,13 @@ async function canary(unit: string, name: string): Promise<string> {
   return id
 }
 
-const units = ['shop-1', 'shop-2', 'shop-3']
+const replicas = ['shop-1', 'shop-2', 'shop-3']
 
 /** Waits until the programs have these values, and the view has this health and these titles for them. */
 async function shown(values: string, health: string, titles: string): Promise<ServiceDetail> {
   await cluster.until(
     values,
-    () => Promise.resolve(units.map(read).join()),
+    () => Promise.resolve(replicas.map(read).join()),
     (text) => text === values,
   )
   const { value } = await cluster.until(
@@ -98,15 +98,15 @@ start(
   '--certificate=edge.pem',
   '--certificate-key=edge.key.pem',
 )
-for (const unit of units) {
-  const edge = unit === 'shop-2' ? [`--address=${edgeHost}:7600`] : []
-  const program = ['sh', '-c', `echo $A $B >${unit}; read line`]
+for (const replica of replicas) {
+  const edge = replica === 'shop-2' ? [`--address=${edgeHost}:7600`] : []
+  const program = ['sh', '-c', `echo $A $B >${replica}; read line`]
   start(
     'exec',
     '/prod/shop/',
     '--as=alice',
-    `--unit=${unit}`,
-    `--label=host=${unit}`,
+    `--unit=${replica}`,
+    `--label=host=${replica}`,
     ...edge,
     '--',
     ...program,

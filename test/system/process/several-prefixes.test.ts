@@ -71,12 +71,12 @@ await t.test(
 await t.test(
   'an exec that started before its prefix was added keeps a value that moves there',
   async (t) => {
-    const unit = start('shop', 'exec -- sh -c "echo has=$HOST; exec sleep 600"')
-    await unit.says(/(has=mx)/)
+    const replica = start('shop', 'exec -- sh -c "echo has=$HOST; exec sleep 600"')
+    await replica.says(/(has=mx)/)
     await carry(await edit('services', { reads: ['/prod/shop', '/prod/shared'] }))
     await carry('--delete /prod/shop/HOST --set /prod/shared/HOST=mx')
-    t.equal(await unit.says(/(Restart exec|Restarting)/), 'Restart exec')
-    await unit.kill('SIGTERM')
+    t.equal(await replica.says(/(Restart exec|Restarting)/), 'Restart exec')
+    await replica.kill('SIGTERM')
     t.match(await run('shop', `exec -- ${show}`), all)
   },
 )
@@ -164,11 +164,11 @@ await t.test('after a prefix is added, both start with their last values', async
   t.match(await run('shop', `exec --timeout 1s -- ${show}`), '[11,mx,eu,kT9')
   for (const words of ['--once', '/prod/shop/ /prod/shared/ /prod/mail/'])
     await t.rejects(run('shop', `exec ${words} --timeout 1s -- true`), /UNREACHABLE/)
-  const unit = start('shop', server)
-  await unit.says(/(\[11,eu,\])/)
+  const replica = start('shop', server)
+  await replica.says(/(\[11,eu,\])/)
   node = startNode()
-  await unit.says(/(\[11,eu,me\])/)
-  await unit.kill('SIGTERM')
+  await replica.says(/(\[11,eu,me\])/)
+  await replica.kill('SIGTERM')
 })
 
 await t.test(
@@ -177,11 +177,11 @@ await t.test(
     await carry('--set /prod/mail/FROM=you')
     await run('shop', 'exec -- true')
     await changePrefixesBeforeOutage(['/prod/shop'])
-    const unit = start('shop', server)
-    t.equal(await unit.says(/(\[\d.*\])/), '[11,,]')
+    const replica = start('shop', server)
+    t.equal(await replica.says(/(\[\d.*\])/), '[11,,]')
     node = startNode()
     await carry('--set /prod/shop/POOL=12')
-    await unit.says(/(\[12,,\])/)
-    await unit.kill('SIGTERM')
+    await replica.says(/(\[12,,\])/)
+    await replica.kill('SIGTERM')
   },
 )

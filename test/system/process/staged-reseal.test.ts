@@ -60,7 +60,7 @@ await t.test('a unit fails at once while nothing seals the secret for it', async
 })
 
 const reseal = idIn(await carry(`sealed reseal --identity ${identityOf('shop')}`))
-// A running stage could select a new unit before that has seen the earlier secret.
+// A running stage could select a new replica before that has seen the earlier secret.
 await textOf(start('team', `stage pause ${reseal} --as bob`))
 
 await t.test('a job gets the secret ahead of its stages', async (t) => {
@@ -68,8 +68,8 @@ await t.test('a job gets the secret ahead of its stages', async (t) => {
 })
 
 await t.test('so do exec and the library', async (t) => {
-  const unit = start('blog', 'exec -- sh -c "echo has=$PASSWORD.; exec sleep 600"')
-  t.equal(await unit.says(/has=(\w*)\./), password)
+  const replica = start('blog', 'exec -- sh -c "echo has=$PASSWORD.; exec sleep 600"')
+  t.equal(await replica.says(/has=(\w*)\./), password)
   const config = await openConfig({
     cluster: at('search', 'c'),
     service: 'search',

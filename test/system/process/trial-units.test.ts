@@ -1,5 +1,5 @@
 // @slow
-/** Three real units of `exec --trial` share the trials of one service with a restricted scope. */
+/** Three real replicas of `exec --trial` share the trials of one service with a restricted scope. */
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
@@ -30,9 +30,9 @@ function descendantsOf(root: number | undefined, parents = readParents()): reado
 const workerOf = ({ child }: StartedProgram, changeId: string): number | undefined =>
   descendantsOf(child.pid).find((pid) => readProc(`${pid}/cmdline`).includes(changeId))
 
-const startsOf = (unit: StartedProgram): number => unit.output().split('live with').length - 1
+const startsOf = (replica: StartedProgram): number => replica.output().split('live with').length - 1
 
-/** Ends a unit with all that it has started, as the end of its container would. */
+/** Ends a replica with all that it has started, as the end of its container would. */
 function kill({ child }: StartedProgram): void {
   if (child.exitCode !== null || child.signalCode !== null) return
   const started = descendantsOf(child.pid)
@@ -85,19 +85,19 @@ await t.test('three units share the trials of their service', { skip }, async (s
     run('propose', `--set=/prod/shop/MODE=${mode}`, '--title=Mode', '--as=alice')
   const withdraw = (changeId: string): Promise<string> => run('withdraw', changeId, '--as=alice')
 
-  async function startUnit(name: string, ...more: readonly string[]): Promise<StartedProgram> {
+  async function startReplica(name: string, ...more: readonly string[]): Promise<StartedProgram> {
     const own = [
       `--dir=${beside('joined')}`,
       `--unit=${name}`,
       `--cache=${beside(name)}`,
       '--timeout=2m',
     ]
-    const unit = startProgram(suite, ['exec', '--trial', ...own, ...more, ...program], {
+    const replica = startProgram(suite, ['exec', '--trial', ...own, ...more, ...program], {
       cwd: beside('work'),
     })
-    suite.teardown(() => kill(unit))
-    await unit.printed('live with')
-    return unit
+    suite.teardown(() => kill(replica))
+    await replica.printed('live with')
+    return replica
   }
 
   await suite.test(
@@ -116,7 +116,7 @@ await t.test('three units share the trials of their service', { skip }, async (s
       t.teardown(() => edge.kill('SIGKILL'))
       const changeId = await propose('fine')
       const { body } = await fetch(`http://${status}/events`)
-      const unit = await startUnit('behind-edge', `--address=${edge.grpc}`)
+      const replica = await startReplica('behind-edge', `--address=${edge.grpc}`)
       let events = ''
       for await (const part of body?.pipeThrough(new TextDecoderStream()) ?? []) {
         events += part
@@ -132,8 +132,8 @@ await t.test('three units share the trials of their service', { skip }, async (s
         )
       }
       for (const id of [changeId, bad]) await withdraw(id)
-      unit.child.kill('SIGTERM')
-      await unit.ended
+      replica.child.kill('SIGTERM')
+      await replica.ended
     },
   )
 
@@ -141,16 +141,16 @@ await t.test('three units share the trials of their service', { skip }, async (s
   await stage.carry('Restrict', {
     '/sys/readers/shop': { paths: ['/prod/shop/**'], people, groups: [] },
   })
-  const units = await Promise.all(['a', 'b', 'c'].map((name) => startUnit(name)))
+  const replicas = await Promise.all(['a', 'b', 'c'].map((name) => startReplica(name)))
   const signersOf = (changeId: string): readonly StartedProgram[] =>
-    units.filter((unit) => unit.output().includes(`trial of ${changeId.slice(0, 8)}`))
+    replicas.filter((replica) => replica.output().includes(`trial of ${changeId.slice(0, 8)}`))
 
-  /** Waits until a unit has started the program in a sandbox. */
+  /** Waits until a replica has started the program in a sandbox. */
   async function running(
     changeId: string,
   ): Promise<{ readonly unit: StartedProgram; readonly worker: number }> {
     const find = () =>
-      units.flatMap((unit) => {
+      replicas.flatMap((unit) => {
         const worker = workerOf(unit, changeId)
         const hasProgram = descendantsOf(worker).some(
           (pid) => readProc(`${pid}/comm`) === 'sleep\n',
@@ -186,7 +186,7 @@ await t.test('three units share the trials of their service', { skip }, async (s
     )
     for (const changeId of [bad, fine]) await withdraw(changeId)
     t.same([signersOf(bad).length, signersOf(fine).length], [1, 1])
-    t.same(units.map(startsOf), [1, 1, 1], 'no live program has restarted')
+    t.same(replicas.map(startsOf), [1, 1, 1], 'no live program has restarted')
     await t.rejects(stage.client.leaseTrials({ program: 'exec', reads: ['/'] }), {
       code: 'TOKEN_NEEDED',
     })
@@ -210,7 +210,7 @@ await t.test('three units share the trials of their service', { skip }, async (s
         '--as=alice',
       )
       for (const who of ['bob', 'carol']) await run('approve', colour, `--as=${who}`)
-      for (const unit of units) await unit.printed('live with blue')
+      for (const replica of replicas) await replica.printed('live with blue')
       t.equal(workerOf(first.unit, changeId), first.worker)
 
       const started = descendantsOf(first.unit.child.pid)
@@ -225,8 +225,8 @@ await t.test('three units share the trials of their service', { skip }, async (s
       await run('revise', changeId, '--set=/prod/shop/MODE=mended', '--as=alice')
       await untilGone([third.worker])
       await untilAllSay(changeId, 'passed')
-      t.same(units.map(startsOf), [2, 2, 2])
-      for (const unit of units) t.notMatch(unit.output(), 'broke off')
+      t.same(replicas.map(startsOf), [2, 2, 2])
+      for (const replica of replicas) t.notMatch(replica.output(), 'broke off')
     },
   )
 })

@@ -58,14 +58,14 @@ await t.test('a service tries its changes', { skip, timeout: 600_000 }, async (t
   mkdirSync(app)
   writeFileSync(path.join(app, 'server.js'), server)
   const words = wordsOf(`exec --dir c --trial --health ${live} --trial-request ${live}`)
-  const unit = homes.start('shop', [...words, '--', process.execPath, 'app/server.js'])
-  await unit.says(/listening/)
+  const replica = homes.start('shop', [...words, '--', process.execPath, 'app/server.js'])
+  await replica.says(/listening/)
   const askLive = async (): Promise<string> => (await fetch(`${live}own`)).text()
   const before = await askLive()
 
   const tried = async (line: string): Promise<{ id: string; review: string }> => {
     const id = await open(line)
-    await unit.says(new RegExp(`trial of ${id}`))
+    await replica.says(new RegExp(`trial of ${id}`))
     return { id, review: (await run(`show ${id}`)).replace(/\s+/g, ' ') }
   }
   const reviewOf = async (line: string): Promise<string> => {

@@ -52,30 +52,30 @@ async function shown(id: string, text: string): Promise<string> {
 }
 
 /** Each starts a replica, which writes the login that it uses into a file with its name. */
-const readers: Readonly<Record<string, (unit: string) => Promise<void> | void>> = {
-  exec(unit) {
+const readers: Readonly<Record<string, (replica: string) => Promise<void> | void>> = {
+  exec(replica) {
     const health = ['--health=grep -qx $LOGIN exec.accepted', '--start-timeout=3s']
     start(
       'exec',
       '/prod/exec/',
       ...dir,
       '--as=alice',
-      `--unit=${unit}`,
+      `--unit=${replica}`,
       ...health,
       '--',
       'sh',
       '-c',
-      `echo $LOGIN >${unit}; read line`,
+      `echo $LOGIN >${replica}; read line`,
     )
   },
-  agent(unit) {
-    const files = [{ from: '/prod/agent/LOGIN', to: unit }]
-    const health = ['grep', '-qxf', 'agent.accepted', unit]
+  agent(replica) {
+    const files = [{ from: '/prod/agent/LOGIN', to: replica }]
+    const health = ['grep', '-qxf', 'agent.accepted', replica]
     writeFileSync(
-      at(`${unit}.json`),
+      at(`${replica}.json`),
       JSON.stringify({ service: 'agent', files, reload: ['true'], health, startTimeout: '3s' }),
     )
-    start('agent', `${unit}.json`, ...dir, '--as=alice', `--unit=${unit}`)
+    start('agent', `${replica}.json`, ...dir, '--as=alice', `--unit=${replica}`)
   },
   async library(unit) {
     const config = await openConfig({
@@ -102,12 +102,12 @@ start('node', '--config', at('cluster/nodes/node-1/node.json'))
 
 for (const [kind, startReplica] of Object.entries(readers)) {
   await t.test(`${kind}: a rollback stops at the first replica that it harms`, async (t) => {
-    const units = [1, 2, 3].map((number) => `${kind}-${number}`)
+    const replicas = [1, 2, 3].map((number) => `${kind}-${number}`)
     const set = (login: string): Promise<string> =>
       approve('propose', `--set=/prod/${kind}/LOGIN=${login}`, '--title=Rotate')
     writeFileSync(at(`${kind}.accepted`), 'old\nnew\n')
     const first = await set('old')
-    for (const unit of units) await startReplica(unit)
+    for (const replica of replicas) await startReplica(replica)
     await shown(first, '"applied":3')
     const rotation = await set('new')
     await shown(rotation, '"applied":3')
@@ -116,10 +116,10 @@ for (const [kind, startReplica] of Object.entries(readers)) {
     const { stderr } = await run(rollback, { workingDirectory, isTerminal: true })
     t.match(stderr, /rollback\s+\w+\s+--undo/, 'the person hears of it from the command itself')
     const said = await shown(rotation, 'The rollback has harmed a replica')
-    t.same(units.map(read), ['old', 'new', 'new'])
+    t.same(replicas.map(read), ['old', 'new', 'new'])
 
     const [, advice = ''] = /bring the change back: countersign ([^"]+)/.exec(said) ?? []
     await shown(await approve(...advice.split(' ')), '"isComplete":true')
-    t.same(units.map(read), ['new', 'new', 'new'], 'the advised command ends the harm')
+    t.same(replicas.map(read), ['new', 'new', 'new'], 'the advised command ends the harm')
   })
 }

@@ -6,10 +6,15 @@ import type { RequestFinding, ServiceRequests } from '../../../src/domain/rollou
 import { reportOf } from '../../../src/tasks/federation/courier.js'
 import { findTrouble } from '../../../src/tasks/federation/standing.js'
 import { nextStep, type ChangeStates } from '../../../src/tasks/federation/survey.js'
-import type { NextStep } from '../../../src/tasks/federation/surveyed.js'
+import type { FederationStep } from '../../../src/tasks/federation/surveyed.js'
 
 await t.test('what follows here from where a change stands there', (t) => {
-  const rows: readonly (readonly [there: ChangeState, here: string, back: string, NextStep])[] = [
+  const rows: readonly (readonly [
+    there: ChangeState,
+    here: string,
+    back: string,
+    FederationStep,
+  ])[] = [
     ['ACTIVE', '', '', 'propose'],
     ['ACTIVE', 'OPEN', '', 'none'],
     ['ACTIVE', 'ACTIVE', '', 'none'],

@@ -4,11 +4,11 @@ import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { ChangesQuery, HistoryQuery } from '../../../src/client/api/types.js'
 import {
-  Memory,
+  CourierMemory,
   readFollowed,
   survey,
   withoutOldHistory,
-  type Route,
+  type FederationRoute,
   type Surveyed,
 } from '../../../src/tasks/federation/index.js'
 import { newestMax } from '../../../src/tasks/federation/memory.js'
@@ -53,8 +53,8 @@ function setup() {
     }
   }
   const ids = { name: 'eu', clusterId: us.clusterId, sourceId: eu.clusterId }
-  const route = { ...ids, here: clientOf(us), there: clientOf(eu) } as unknown as Route
-  const memory = new Memory()
+  const route = { ...ids, here: clientOf(us), there: clientOf(eu) } as unknown as FederationRoute
+  const memory = new CourierMemory()
   async function look(): Promise<{ readonly all: readonly Surveyed[]; readonly cost: number }> {
     cost = 0
     const followed = await readFollowed(route)

@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { Ms } from '../../../src/core/approval/index.js'
-import { survey, type Followed, type Route } from '../../../src/tasks/federation/index.js'
+import { survey, type Followed, type FederationRoute } from '../../../src/tasks/federation/index.js'
 import { messageLifeMs } from '../../../src/client/api/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { payloadType, signBody } from '../../../src/core/signing/index.js'
@@ -72,7 +72,7 @@ async function isSettled(times: { readonly there: Times; readonly here: Times })
   }
   const cluster = { carry: [{ from: '/db/', to: '/db/' }], after: '1h', since: 0 }
   const [first] = await survey(
-    { clusterId: 'us', here, there } as unknown as Route,
+    { clusterId: 'us', here, there } as unknown as FederationRoute,
     { cluster, versions: [cluster] } as unknown as Followed,
   )
   return first?.lacking.length === 0

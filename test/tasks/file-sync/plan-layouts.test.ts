@@ -8,7 +8,7 @@ import { planLayouts, type Setting } from '../../../src/tasks/file-sync/index.js
 import { mergeOrder } from '../../../src/client/api/proposals/merge-order.js'
 import type { Comparing } from '../../../src/tasks/file-sync/layouts/plan-layouts.js'
 import { knownValueOf, layoutsIn } from '../../../src/domain/layouts/index.js'
-import { Plain, treeOf, valueAt, writeSettings } from '../../../src/domain/formats/index.js'
+import { PlainValue, treeOf, valueAt, writeSettings } from '../../../src/domain/formats/index.js'
 import type { DiffView, EntryView } from '../../../src/domain/queries/index.js'
 
 type Cluster = ReadonlyMap<string, EntryView>
@@ -19,7 +19,7 @@ function settingsOf(file: string): readonly Setting[] {
     const [dotted = '', text] = word.split('=')
     const names = dotted.split('.')
     const path = names.reduce(pathOfName, '/app')
-    const written = text === '"no"' ? 'no' : new Plain(text ?? '1', text ?? 1)
+    const written = text === '"no"' ? 'no' : new PlainValue(text ?? '1', text ?? 1)
     const spellings = names.map((name) =>
       name === 'on' ? { isBareName: true as const } : undefined,
     )

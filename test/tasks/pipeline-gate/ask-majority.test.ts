@@ -5,7 +5,7 @@ import { askMajority, proveVoters } from '../../../src/tasks/pipeline-gate/ask-m
 import {
   checkDeployment,
   deploymentPath,
-  type Entry,
+  type DeploymentEntry,
 } from '../../../src/domain/deployments/index.js'
 import type { ClusterDirectory, CountersignClient } from '../../../src/client/api/index.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
@@ -15,7 +15,7 @@ const path = deploymentPath(deployment)
 const standing = {
   path,
   revision: 10,
-  holds: (write: Entry) => checkDeployment(write, deployment).kind === 'approved',
+  holds: (write: DeploymentEntry) => checkDeployment(write, deployment).kind === 'approved',
 }
 const approvedAt = (modRevision: number) => ({
   path,

@@ -1,6 +1,9 @@
 import t from 'tap'
 import type { GovernedDocument, ServiceRecord } from '../../../src/core/approval/index.js'
-import { substituteAll, type Substitution } from '../../../src/tasks/service-lifecycle/documents.js'
+import {
+  substituteAll,
+  type NameSubstitution,
+} from '../../../src/tasks/service-lifecycle/documents.js'
 import { NewNames } from '../../../src/tasks/service-lifecycle/new-names.js'
 import { refuseLostProtection } from '../../../src/tasks/service-lifecycle/guards.js'
 import { leavingOut } from '../../../src/tasks/service-lifecycle/retirement.js'
@@ -40,7 +43,7 @@ await t.test('only the name of the service is replaced', async (t) => {
     t.throws(() => new NewNames(shop, bad), { code: 'USAGE' })
 })
 
-function after(kind: string, value: object, by: Substitution): unknown {
+function after(kind: string, value: object, by: NameSubstitution): unknown {
   const [op] = substituteAll([{ kind, name: 'one', value } as GovernedDocument], by)
   return op === undefined ? 'same' : 'value' in op ? op.value : 'deleted'
 }

@@ -12,7 +12,7 @@ export type OperationStatus = 'ok' | 'fail' | 'info'
 
 export interface Operation {
   readonly client: string | number
-  /** The time before the request is sent. Any unit will do, but all clients must share the clock. */
+  /** The time before the request is sent. Any replica will do, but all clients must share the clock. */
   readonly start: number
   /** The time after the answer has arrived. Ignored if the status is `info`. */
   readonly end?: number | null

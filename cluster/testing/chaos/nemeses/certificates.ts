@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import {
   issueNodeCertificate,
   readAuthority,
-  type Authority,
+  type CertificateAuthority,
 } from '../../../../src/tasks/provisioning/index.js'
 import { nodeFolder } from '../chaos-cluster.js'
 import { waitFor, pause, type Nemesis } from '../nemesis.js'
@@ -66,7 +66,7 @@ export function reportsExpiry(log: string, id: string): boolean {
 }
 
 /** Returns null if `ca.key.pem` does not match `ca.pem`. */
-async function authorityOf(directory: string): Promise<Authority | null> {
+async function authorityOf(directory: string): Promise<CertificateAuthority | null> {
   const [certificate, privateKey] = await Promise.all(
     ['ca.pem', 'ca.key.pem'].map((name) => readFile(path.join(directory, name), 'utf8')),
   )
@@ -74,7 +74,7 @@ async function authorityOf(directory: string): Promise<Authority | null> {
 }
 
 /** Issues a new certificate for the same names as the current one. */
-async function renew(authority: Authority, folder: string, id: string): Promise<void> {
+async function renew(authority: CertificateAuthority, folder: string, id: string): Promise<void> {
   const file = path.join(folder, 'certificate.pem')
   const { subjectAltName = '' } = new X509Certificate(await readFile(file))
   const names = subjectAltName.split(', ').map((name) => name.replace(/^[^:]*:/, ''))

@@ -1,4 +1,4 @@
-/** Divides the failed requests of one unit into ordinary restarts, the accident's own effect, and harm. */
+/** Divides the failed requests of one replica into ordinary restarts, the accident's own effect, and harm. */
 import type { Answer } from './requests.js'
 
 /** A time in which all requests failed. */
@@ -9,7 +9,7 @@ interface Gap {
 }
 
 export class Downtime {
-  /** A unit that gives no answer for longer than this is not in an ordinary restart. */
+  /** A replica that gives no answer for longer than this is not in an ordinary restart. */
   restartMsMax = 15_000
   /** Until this time, requests fail because of the accident, whatever Countersign does. */
   excusedUntilMs = -Infinity

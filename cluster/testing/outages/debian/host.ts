@@ -26,7 +26,7 @@ export class Host {
   #answer: Answer | undefined
   #isStopped = false
 
-  /** The folder's name is also that of the unit. */
+  /** The folder's name is also that of the replica. */
   constructor(name: ProgramName, folder: string) {
     this.#name = name
     this.folder = folder

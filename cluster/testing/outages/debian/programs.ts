@@ -1,6 +1,6 @@
 /**
  * Debian's programs, each set up as docs/guides/reading-configuration.md or docs/guides/file-agent.md says. Each shows the setting `LABEL` in its
- * answers, so that a customer can see which values a unit runs.
+ * answers, so that a customer can see which values a replica runs.
  */
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'

@@ -13,12 +13,12 @@ import { accidents, type Scenario } from './scenarios.js'
 import { hostCount, Site } from './site.js'
 
 export interface ScenarioResult {
-  /** Its time is that of the unit that was harmed longest. */
+  /** Its time is that of the replica that was harmed longest. */
   readonly harm: Harm
   readonly isStillHarmed: boolean
   readonly fewestServing: number
   readonly rolledBack: 'by the nodes' | 'by a person' | 'refused' | 'no'
-  /** The units that serve with the change at the end. */
+  /** The replicas that serve with the change at the end. */
   readonly changed: number
   /** The notices that a rollout without trouble would not have sent. */
   readonly notices: readonly Notice[]

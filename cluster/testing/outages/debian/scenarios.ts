@@ -51,7 +51,7 @@ export const harmfulChanges: readonly Scenario[] = [
     what: 'a memory limit suits the first replica, and the others have more data',
     async play(site) {
       await site.rollOut({ MAXMEMORY: '4mb' })
-      // The nodes choose the first unit, so the others can only be filled now.
+      // The nodes choose the first replica, so the others can only be filled now.
       const first = await site.firstChanged()
       for (const host of site.hosts.filter((one) => one !== first)) {
         const { kind, text } = await askRedis(host.address, port, ['SETRANGE sessions 8000000 x'])
@@ -132,7 +132,7 @@ export const accidents: readonly Scenario[] = [
       await site.rollOut()
       await site.firstChanged()
       await site.database.refuseConnections()
-      // Nothing shows until the next unit restarts.
+      // Nothing shows until the next replica restarts.
       await site.within(60_000, () => site.hosts.some((host) => !host.isServing))
     },
   },

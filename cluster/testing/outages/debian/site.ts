@@ -10,12 +10,12 @@ import { prefixOf, programs, type ProgramName, type Values } from './programs.js
 export const hostCount = 4
 /** Only a broken run reaches this limit, even on a busy machine. */
 const patienceMs = 240_000
-/** After an accident, a unit gets this long to connect or start again. */
+/** After an accident, a replica gets this long to connect or start again. */
 const recoveryMs = 5000
 
 export interface Service {
   readonly program: ProgramName
-  /** gunicorn's database is a service of the cluster too, with one unit. */
+  /** gunicorn's database is a service of the cluster too, with one replica. */
   readonly hasManagedDatabase?: true
 }
 

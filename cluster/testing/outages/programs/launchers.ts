@@ -1,4 +1,4 @@
-/** How each program is run as a unit. None of them knows of Countersign. */
+/** How each program is run as a replica. None of them knows of Countersign. */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -29,8 +29,8 @@ export function findMissingTool({ program }: Service): string | undefined {
   return tools.find((tool) => spawnSync('sh', ['-c', `command -v ${tool}`]).status !== 0)
 }
 
-/** Returns the unit's command, and writes the files that it needs. */
-export function prepareUnit({ program, hasHealth }: Service, place: Place): readonly string[] {
+/** Returns the replica's command, and writes the files that it needs. */
+export function prepareReplica({ program, hasHealth }: Service, place: Place): readonly string[] {
   const { directory, keyFile, prefix, name, host, port } = place
   const url = `http://${host}:${port}/`
   const as = [

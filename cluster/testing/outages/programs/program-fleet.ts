@@ -1,13 +1,13 @@
-/** Ten units of one program, with a supervisor and customers. Harm is measured without Countersign. */
+/** Ten replicas of one program, with a supervisor and customers. Harm is measured without Countersign. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { loopbackHosts } from '../../harness/loopback.js'
-import { askUnit, databaseServer } from '../fleet.js'
+import { askReplica, databaseServer } from '../fleet.js'
 import { MeasuredFleet } from '../harm.js'
 import type { WatchedFleet } from '../replay.js'
-import { prepareUnit, sitePath, type Place } from './launchers.js'
+import { prepareReplica, sitePath, type Place } from './launchers.js'
 import type { Service } from './stories.js'
 
 export const programFleetSize = 10
@@ -37,7 +37,7 @@ interface Slot {
 }
 
 export class ProgramFleet extends MeasuredFleet<Slot> implements WatchedFleet {
-  /** The most units that did not serve at one time, in ordinary restarts too. */
+  /** The most replicas that did not serve at one time, in ordinary restarts too. */
   mostDown = 0
   readonly #service: Service
   readonly #where: Where
@@ -75,7 +75,7 @@ export class ProgramFleet extends MeasuredFleet<Slot> implements WatchedFleet {
     )
   }
 
-  /** Replaces each unit when the one before serves again. */
+  /** Replaces each replica when the one before serves again. */
   async deploy(): Promise<void> {
     for (const slot of this.#slots) {
       const old = slot.child
@@ -114,7 +114,7 @@ export class ProgramFleet extends MeasuredFleet<Slot> implements WatchedFleet {
     }
     for (let start = 1; slot.isRemoved !== true; start++) {
       const name = `${path.basename(this.#where.prefix)}-${port}-${this.#service.isRenamed ? start : 1}`
-      const [program = '', ...words] = prepareUnit(this.#service, {
+      const [program = '', ...words] = prepareReplica(this.#service, {
         ...this.#where,
         name,
         host,
@@ -142,7 +142,7 @@ export class ProgramFleet extends MeasuredFleet<Slot> implements WatchedFleet {
     while (slot.isRemoved !== true) {
       const { child } = slot
       const askedMs = performance.now()
-      const answer = await askUnit(
+      const answer = await askReplica(
         { host: this.#host, port: slot.port, agent: false, timeout: hangMs },
         (body) => this.#service.program !== 'store' || body === storeAnswer,
       )

@@ -11,7 +11,7 @@ import { firstValues, type Story } from './stories.js'
 export interface StoryResult {
   readonly story: Story
   readonly outage: Replayed | undefined
-  /** Its harmless changes, how many of them went through, and the units that they harmed. */
+  /** Its harmless changes, how many of them went through, and the replicas that they harmed. */
   readonly harmless: number
   readonly through: number
   readonly harmed: number

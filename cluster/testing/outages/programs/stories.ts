@@ -5,9 +5,9 @@ export interface Service {
   readonly program: 'node' | 'python' | 'nginx' | 'store'
   /** `exec` gets `--health`. The file agent always has a health command. */
   readonly hasHealth?: true
-  /** The supervisor stops a unit that hangs. */
+  /** The supervisor stops a replica that hangs. */
   readonly hasProbe?: true
-  /** A unit has a new name at each start. */
+  /** A replica has a new name at each start. */
   readonly isRenamed?: true
   readonly warmUpS?: number
 }

@@ -4,11 +4,11 @@ import { badInput } from '../../../base/failures.js'
 import { isObject } from '../../../base/unknown-json.js'
 
 /** Returns the value to use, or throws INPUT_INVALID. `at` names the value as its caller wrote it. */
-export type Form = (value: unknown, at: string) => unknown
+export type ArgumentForm = (value: unknown, at: string) => unknown
 
-type Fields = Readonly<Record<string, Form>>
+type Fields = Readonly<Record<string, ArgumentForm>>
 
-export function checkArgument<T>(form: Form, value: T, name: string): T {
+export function checkArgument<T>(form: ArgumentForm, value: T, name: string): T {
   return form(value, name) as T
 }
 
@@ -19,7 +19,7 @@ function wrongType(value: unknown, at: string, wanted: string): CountersignError
   return badInput(`\`${at}\` must be ${wanted}.`)
 }
 
-export function formOf(wanted: string, fits: (value: unknown) => boolean): Form {
+export function formOf(wanted: string, fits: (value: unknown) => boolean): ArgumentForm {
   return (value, at) => {
     if (fits(value)) return value
     throw wrongType(value, at, wanted)
@@ -31,22 +31,22 @@ export const callable = formOf('a function', (value) => typeof value === 'functi
 export const bytes = formOf('a Uint8Array', (value) => ArrayBuffer.isView(value))
 
 /** Released programs pass digits from an environment variable. */
-export const number: Form = (value, at) => {
+export const number: ArgumentForm = (value, at) => {
   if (typeof value === 'number') return value
   if (typeof value === 'string' && /^\d+(\.\d+)?$/.test(value)) return Number(value)
   throw wrongType(value, at, 'a number')
 }
 
-export function oneOf(...words: readonly string[]): Form {
+export function oneOf(...words: readonly string[]): ArgumentForm {
   return formOf(`one of ${words.join(', ')}`, (value) => words.some((word) => word === value))
 }
 
 /** For a safeguard that may be left out. Null is refused, so that a failed look-up cannot switch the safeguard off. */
-export function ifDefined(form: Form): Form {
+export function ifDefined(form: ArgumentForm): ArgumentForm {
   return (value, at) => (value === undefined ? value : form(value, at))
 }
 
-export function arrayOf(form: Form): Form {
+export function arrayOf(form: ArgumentForm): ArgumentForm {
   return (value, at) => {
     if (!Array.isArray(value) && !(value instanceof Set)) throw wrongType(value, at, 'an array')
     const items = Array.from(value as Iterable<unknown>, (item, n) => form(item, `${at}[${n}]`))
@@ -60,7 +60,7 @@ export function arrayOf(form: Form): Form {
  * An optional field that is null counts as omitted. Fields that are not listed pass unchecked. The object is copied only
  * if a field changes, so that a signer or a client keeps its methods.
  */
-export function object(required: Fields, optional: Fields = {}): Form {
+export function object(required: Fields, optional: Fields = {}): ArgumentForm {
   const fields = Object.entries({ ...required, ...optional })
   return (value, at) => {
     if (!isObject(value) || value instanceof Promise) throw wrongType(value, at, 'an object')

@@ -10,7 +10,7 @@ import {
   object,
   oneOf,
   string,
-  type Form,
+  type ArgumentForm,
 } from './check-argument.js'
 
 const strings = arrayOf(string)
@@ -22,7 +22,7 @@ const fileContent = formOf('a string or a Uint8Array', isText)
 const anyOp = object({ action: oneOf('put', 'delete'), path: string })
 const sealed = object({ ciphertext: string, keyReference: string })
 
-const op: Form = (value, at) => {
+const op: ArgumentForm = (value, at) => {
   const fields = membersOf(anyOp(value, at))
   if (fields['action'] === 'delete') return value
   if ('sealed' in fields) sealed(fields['sealed'], `${at}.sealed`)

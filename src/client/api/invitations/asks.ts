@@ -1,5 +1,5 @@
 /** How a waiting request is worded, in the inbox and on the page. */
-import type { Terms } from './invitation.js'
+import type { InvitationTerms } from './invitation.js'
 import { programText } from './program.js'
 
 /** Returns the words after the id. */
@@ -7,7 +7,7 @@ export function asksText({
   adds,
   groups,
   program,
-}: Pick<Terms, 'adds' | 'groups' | 'program'>): string {
+}: Pick<InvitationTerms, 'adds' | 'groups' | 'program'>): string {
   const as = program === undefined ? '' : ` (${programText(program)})`
   return {
     person: `asks to join${groups.length === 0 ? '' : ` ${groups.join(', ')}`}${as}`,
@@ -30,7 +30,10 @@ export function togetherText(
 }
 
 /** Returns the command that proposes a request. `sealed key` needs the code, because it makes a key without one. */
-export function addCommand({ adds, id }: Pick<Terms, 'adds' | 'id'>, withCode = false): string {
+export function addCommand(
+  { adds, id }: Pick<InvitationTerms, 'adds' | 'id'>,
+  withCode = false,
+): string {
   if (adds === 'recipient') return `countersign sealed key ${id} --fingerprint FINGERPRINT`
   return `countersign ${adds} add ${id}${withCode ? ' --fingerprint FINGERPRINT' : ''}`
 }

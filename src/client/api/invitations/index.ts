@@ -4,9 +4,9 @@ export type {
   FoundingInvitation,
   Invitation,
   MemberInvitation,
-  Program,
+  InvitedProgram,
   ReaderInvitation,
-  Terms,
+  InvitationTerms,
 } from './invitation.js'
 export { addCommand, asksText, togetherText } from './asks.js'
 export {

@@ -32,7 +32,7 @@ export interface ReaderInvitation extends ClusterPins {
 /** Invites to a running cluster. It lets its holder hand in a request, and nothing else. */
 export interface MemberInvitation extends ClusterPins {
   readonly kind: 'member'
-  readonly terms: Terms
+  readonly terms: InvitationTerms
   /** The inviter's signature over the terms and the public key of `secret`. */
   readonly signature: Uint8Array
   /** The seed of an Ed25519 key that signs the request. Nodes never see it, so they cannot make a request. */
@@ -42,7 +42,7 @@ export interface MemberInvitation extends ClusterPins {
 }
 
 /** What the inviter signs. */
-export interface Terms {
+export interface InvitationTerms {
   /** The fingerprint of genesis. */
   readonly clusterId: string
   /** The inviter's key. */
@@ -56,13 +56,13 @@ export interface Terms {
   /** Milliseconds since 1970. */
   readonly notAfter: number
   /** Set if the person, or the owner of the key, is not a human. */
-  readonly program?: Program
+  readonly program?: InvitedProgram
   /** The recipient that the service had when it was invited. The invitation is used up once it has another. */
   readonly replaces?: string
 }
 
 /** A pipeline, an AI agent or a service, with the fields of `person add`. The scope of a new service has its own prefix first. */
-export interface Program extends Pick<Person, 'sponsor' | 'scope' | 'quota'> {
+export interface InvitedProgram extends Pick<Person, 'sponsor' | 'scope' | 'quota'> {
   readonly kind: 'agent' | 'service'
   readonly uses: readonly KeyUse[]
 }

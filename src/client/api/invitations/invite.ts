@@ -1,17 +1,19 @@
 import { randomBytes } from 'node:crypto'
 import type { AsyncSigner } from '../../../core/signing/index.js'
-import type { ClusterPins, MemberInvitation, Terms } from './invitation.js'
+import type { ClusterPins, MemberInvitation, InvitationTerms } from './invitation.js'
 import { holderOf, termsBytes } from './terms.js'
 
 /** `environments` are those of the same service beside the one of `offer`. */
 export async function signInvitation(
   cluster: ClusterPins,
-  offer: Omit<Terms, 'keyId'>,
+  offer: Omit<InvitationTerms, 'keyId'>,
   signer: Pick<AsyncSigner, 'keyId' | 'sign'>,
-  environments: readonly Pick<Terms, 'id' | 'program'>[] = [],
+  environments: readonly Pick<InvitationTerms, 'id' | 'program'>[] = [],
 ): Promise<MemberInvitation> {
   const secret = new Uint8Array(randomBytes(32))
-  const sign = async (terms: Terms): Promise<Pick<MemberInvitation, 'terms' | 'signature'>> => ({
+  const sign = async (
+    terms: InvitationTerms,
+  ): Promise<Pick<MemberInvitation, 'terms' | 'signature'>> => ({
     terms,
     signature: await signer.sign(termsBytes({ ...terms, holder: holderOf(secret) })),
   })

@@ -11,15 +11,15 @@ import { definedFields } from '../../../base/defined-fields.js'
 import { CountersignError } from '../../../base/errors.js'
 import { listOf, membersOf } from '../../../base/unknown-json.js'
 import { asJson } from '../../../core/signing/index.js'
-import type { Program, Terms } from './invitation.js'
+import type { InvitedProgram, InvitationTerms } from './invitation.js'
 
-const usesOfKind: Readonly<Record<Program['kind'], readonly KeyUse[]>> = {
+const usesOfKind: Readonly<Record<InvitedProgram['kind'], readonly KeyUse[]>> = {
   agent: ['propose'],
   service: ['analyse', 'check', 'detect', 'propose'],
 }
 
 /** Checks the form as the nodes will check the person's document. Throws BODY_INVALID. */
-export function programIn(json: unknown, id: string): Program {
+export function programIn(json: unknown, id: string): InvitedProgram {
   const { kind, sponsor, scope, quota, uses: given } = membersOf(json)
   if (kind !== 'agent' && kind !== 'service') throw invalid('The kind must be agent or service.')
   const isScoped = kind === 'service' && scope !== undefined
@@ -32,7 +32,7 @@ export function programIn(json: unknown, id: string): Program {
     throw invalid(`A key of ${id} is for report or for check, not both.`)
   if (isScoped && !(Array.isArray(scope) && scope.every((glob) => typeof glob === 'string')))
     throw invalid('The scope must be a list of globs.')
-  const program = { kind, ...definedFields({ sponsor, scope, quota }), uses } as Program
+  const program = { kind, ...definedFields({ sponsor, scope, quota }), uses } as InvitedProgram
   const value = asJson(invitedPerson({ id, program }))
   const op = { action: 'put', path: `/sys/people/${id}`, value } as const
   const decoded = decodeDocuments([op], featureLevelMax)
@@ -41,25 +41,28 @@ export function programIn(json: unknown, id: string): Program {
 }
 
 /** Only these invitations work in a browser, so only they come as a link. */
-export function isForHuman({ adds, program }: Pick<Terms, 'adds' | 'program'>): boolean {
+export function isForHuman({ adds, program }: Pick<InvitationTerms, 'adds' | 'program'>): boolean {
   return (adds === 'person' || adds === 'key') && program === undefined
 }
 
 /** The change for such an invitation also writes the service's document, with its key for sealed values. */
-export function addsScopedService({ adds, program }: Pick<Terms, 'adds' | 'program'>): boolean {
+export function addsScopedService({
+  adds,
+  program,
+}: Pick<InvitationTerms, 'adds' | 'program'>): boolean {
   return adds === 'person' && serviceScopeOf(program) !== undefined
 }
 
 /** Such an invitation is for the key that reads and reports. Its request may bring a trial key along. */
-export function addsReportingKey({ program }: Pick<Terms, 'program'>): boolean {
+export function addsReportingKey({ program }: Pick<InvitationTerms, 'program'>): boolean {
   return program?.uses.includes('report') === true
 }
 
-export function addsOnlyTrialKey({ program }: Pick<Terms, 'program'>): boolean {
+export function addsOnlyTrialKey({ program }: Pick<InvitationTerms, 'program'>): boolean {
   return isTrialKey(program, program)
 }
 
-export function invitedPerson({ id, program }: Pick<Terms, 'id' | 'program'>): Person {
+export function invitedPerson({ id, program }: Pick<InvitationTerms, 'id' | 'program'>): Person {
   const { kind = 'human', sponsor, scope, quota } = program ?? {}
   return {
     id,
@@ -71,7 +74,7 @@ export function invitedPerson({ id, program }: Pick<Terms, 'id' | 'program'>): P
 }
 
 /** Names every field. The scope is the inviter's text, so a terminal must escape the result. */
-export function programText({ kind, sponsor, scope, quota, uses }: Program): string {
+export function programText({ kind, sponsor, scope, quota, uses }: InvitedProgram): string {
   const prefixes = serviceScopeOf({ kind, ...definedFields({ scope }) })
   if (prefixes !== undefined) {
     return uses.includes('check')

@@ -10,7 +10,7 @@ import {
 import { listOf, membersOf, textOf } from '../../../base/unknown-json.js'
 import { copyKeyDescription, type Json, type KeyDescription } from '../../../core/signing/index.js'
 import type { ProposedOp } from '../messages.js'
-import type { Terms } from './invitation.js'
+import type { InvitationTerms } from './invitation.js'
 import { invitedPerson, addsOnlyTrialKey, addsScopedService } from './program.js'
 import type { OpenedLoginRequest } from './login-request.js'
 import type { OpenedRequest } from './request.js'
@@ -119,7 +119,7 @@ function addTitle({ id, kind }: Person, groups: readonly string[]): string {
   return `Add ${id} (${kind})${groups.length === 0 ? '' : ` to ${groups.join(', ')}`}`
 }
 
-export function newKeyTitle(terms: Pick<Terms, 'id' | 'program'>): string {
+export function newKeyTitle(terms: Pick<InvitationTerms, 'id' | 'program'>): string {
   return `New ${addsOnlyTrialKey(terms) ? 'trial ' : ''}key of ${terms.id}`
 }
 

@@ -19,11 +19,11 @@ import {
   verifyStrict,
   type Json,
 } from '../../../core/signing/index.js'
-import type { MemberInvitation, Terms } from './invitation.js'
+import type { MemberInvitation, InvitationTerms } from './invitation.js'
 import { addsScopedService } from './program.js'
 
 /** The public part of an invitation, which every request repeats. Both additions are in base64. */
-export interface SignedTerms extends Terms {
+export interface SignedTerms extends InvitationTerms {
   /** The public key of the invitation's secret. */
   readonly holder: string
   readonly signature: string
@@ -64,7 +64,11 @@ export function isSignatureOf(key: PersonKey, given: KeySignature, bytes: Uint8A
 }
 
 /** Returns why `author` may not propose the change that the invitation leads to, or null. */
-export function whyMayNotAdd(governed: Governed, author: Person, terms: Terms): Refusal | null {
+export function whyMayNotAdd(
+  governed: Governed,
+  author: Person,
+  terms: InvitationTerms,
+): Refusal | null {
   const { adds, id, groups, keyId } = terms
   // The new key is not known yet. The inviter's stands for it, because no rule can name a key before it exists.
   const paths = {

@@ -18,7 +18,7 @@ import {
   type ClusterPins,
   type Invitation,
   type MemberInvitation,
-  type Terms,
+  type InvitationTerms,
 } from './invitation.js'
 import { addsScopedService, programIn } from './program.js'
 
@@ -171,7 +171,10 @@ function readInvitation(reader: Reader): Invitation {
   }
 }
 
-function readEnvironments(reader: Reader, first: Terms): Required<MemberInvitation>['others'] {
+function readEnvironments(
+  reader: Reader,
+  first: InvitationTerms,
+): Required<MemberInvitation>['others'] {
   const others = reader.list(() => {
     const terms = { ...first, id: reader.text(isId) }
     return { terms: { ...terms, ...readLast(reader, terms) }, signature: reader.sized() }
@@ -182,7 +185,10 @@ function readEnvironments(reader: Reader, first: Terms): Required<MemberInvitati
   return others
 }
 
-function readLast(reader: Reader, { adds, id }: Terms): Pick<Terms, 'program' | 'replaces'> {
+function readLast(
+  reader: Reader,
+  { adds, id }: InvitationTerms,
+): Pick<InvitationTerms, 'program' | 'replaces'> {
   if (adds === 'recipient') return { replaces: reader.text(isRecipient) }
   try {
     return { program: programIn(JSON.parse(reader.text(() => adds !== 'node')), id) }

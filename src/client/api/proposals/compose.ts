@@ -114,7 +114,7 @@ async function composeComplete(
   const reason = signedReason(askedBy === undefined ? request : withAsker(request, askedBy))
   const rationale = idToken === undefined ? reason : (reason ?? 'Asks to join.')
   const signed = idToken === undefined ? reason : withIdToken(rationale ?? '', idToken)
-  // Until the last stage, other units still run the old values. So even a change without a rollback can be aborted.
+  // Until the last stage, other replicas still run the old values. So even a change without a rollback can be aborted.
   const isRotation = rollback?.plan === 'none'
   const rolloutOf = (stages: ProposeBody['stages']): Pick<ProposeBody, 'stages' | 'rollback'> =>
     definedFields({

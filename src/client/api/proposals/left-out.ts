@@ -18,7 +18,7 @@ import type { ChangeSummary, ChangeView } from '../../../domain/queries/index.js
 import { entriesAt } from '../current-entries.js'
 import type { ChangesQuery, CountersignClient, ReadOptions } from '../types.js'
 import { readPolicies } from './policies.js'
-import { accountFor, type Omission, type Sides } from './promoted-write.js'
+import { accountFor, type Omission, type PromotionSides } from './promoted-write.js'
 
 type RulePromotion = NonNullable<Rule['promote']>
 type Listed = Pick<ChangeSummary, 'changeId' | 'title' | 'author'>
@@ -27,7 +27,7 @@ interface Source extends Pick<CountersignClient, 'get' | 'list' | 'history' | 'g
   listChanges(query: ChangesQuery): Promise<{ readonly value: readonly Listed[] }>
 }
 
-export interface LeftOut {
+export interface LeftOutWrite {
   /** The promoted change. The write is in it, or in another part that was split from it. */
   readonly changeId: Hex16
   /** Both are absent if a whole change cannot be read. */
@@ -41,7 +41,7 @@ interface Question {
   /** The paths that the promotion writes. */
   readonly written: readonly Path[]
   /** Spares the reads for writes that are of no interest. */
-  readonly isAsked: (write: Omit<LeftOut, 'why'>) => boolean
+  readonly isAsked: (write: Omit<LeftOutWrite, 'why'>) => boolean
   /** True if the ids are from a reason. */
   readonly isQuoted?: boolean
   readonly read?: ReadOptions
@@ -50,7 +50,7 @@ interface Question {
 export async function findLeftOut(
   client: Source,
   { changeIds, written, isAsked, isQuoted = false, read = {} }: Question,
-): Promise<readonly LeftOut[]> {
+): Promise<readonly LeftOutWrite[]> {
   const governed = await readPolicies({ list: (prefix) => client.list(prefix, read) })
   const stated = governed.policies().flatMap(({ document }) => document.rules)
   const rules = stated.concat(usualPromotionOf(stated) ?? [])
@@ -58,7 +58,7 @@ export async function findLeftOut(
   const meant = promotions.filter(({ to }) => written.some((path) => path.startsWith(to)))
   const [origins, writes] = [meant.map(({ from }) => from), new Set(written)]
   const reader = new SourceReader(client, read)
-  const found: LeftOut[] = []
+  const found: LeftOutWrite[] = []
   const seen = new Set(changeIds)
   for (const changeId of new Set(changeIds)) {
     const parts = await reader.partsOf(changeId)
@@ -141,7 +141,7 @@ class SourceReader {
     { state, activation }: ChangeView,
     from: Path,
     to: Path,
-  ): Promise<Sides | 'not-active' | undefined> {
+  ): Promise<PromotionSides | 'not-active' | undefined> {
     if (state !== 'ACTIVE' || activation === undefined) return 'not-active'
     const entries = await unlessHidden(entriesAt(this.#client, [from, to], this.#read))
     if (entries === undefined) return undefined
@@ -165,7 +165,7 @@ class SourceReader {
   }
 }
 
-const omissionTexts: Readonly<Record<LeftOut['why'], string>> = {
+const omissionTexts: Readonly<Record<LeftOutWrite['why'], string>> = {
   secret: 'secrets',
   deletion: 'deletions',
   value: 'values',
@@ -180,7 +180,7 @@ const omissionTexts: Readonly<Record<LeftOut['why'], string>> = {
 const namedMax = 20
 
 /** Returns a sentence for each change. The paths are not escaped. */
-export function leftOutTexts(leftOut: readonly LeftOut[]): readonly string[] {
+export function leftOutTexts(leftOut: readonly LeftOutWrite[]): readonly string[] {
   return [...groupedBy(leftOut, ({ changeId }) => changeId)].map(([changeId, own]) => {
     const kinds = [...groupedBy(own, ({ why }) => why)].map(([why, some]) => {
       const paths = some.flatMap(({ path, source }) => path ?? source ?? [])

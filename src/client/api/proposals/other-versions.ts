@@ -12,7 +12,7 @@ import {
   orderOf,
   originalAmong,
   originalsSearchedMax,
-  type Evidence,
+  type OrderEvidence,
 } from '../../../domain/deployments/index.js'
 import { releaseTargetAt } from '../../../domain/kubernetes/index.js'
 import type { ChangeSummary, ChangeView } from '../../../domain/queries/index.js'
@@ -34,7 +34,7 @@ interface Source extends Pick<CountersignClient, 'getChange'> {
 interface Target {
   readonly list: (query: ChangesQuery) => Promise<readonly Row[]>
   /** Returns undefined unless the change may deploy a version of the same thing. */
-  readonly versionIn: (row: Row) => Promise<Evidence | undefined>
+  readonly versionIn: (row: Row) => Promise<OrderEvidence | undefined>
 }
 
 /** Each is read whole, and more warnings than these would not be read. */
@@ -83,7 +83,7 @@ function mayCompete({ body: one }: OpenedRevision, { body: other }: OpenedRevisi
 }
 
 /** An emergency signs no ancestors, so it counts as the proposal that it has copied. */
-async function withCopied(target: Target, row: Row, own: Evidence): Promise<Evidence> {
+async function withCopied(target: Target, row: Row, own: OrderEvidence): Promise<OrderEvidence> {
   const [prefix = ''] = row.paths
   if (row.kind !== 'emergency') return own
   const original = originalAmong(await target.list({ prefix, limit: originalsSearchedMax }), row)
@@ -93,7 +93,7 @@ async function withCopied(target: Target, row: Row, own: Evidence): Promise<Evid
 
 async function ofWaiting(
   target: Target,
-  own: Evidence,
+  own: OrderEvidence,
   author: string,
 ): Promise<readonly string[]> {
   const rows = (await target.list({ author, states: openStates })).slice(0, waitingReadMax)
@@ -113,7 +113,11 @@ async function ofWaiting(
 }
 
 /** Compares with the version that was approved last. */
-async function ofApproved(target: Target, own: Evidence, path: Path): Promise<readonly string[]> {
+async function ofApproved(
+  target: Target,
+  own: OrderEvidence,
+  path: Path,
+): Promise<readonly string[]> {
   // A later change of a digest's path may have revoked it.
   const passed = new Set(releaseTargetAt(path) === null ? [path] : [])
   for (const row of await target.list({ states: ['ACTIVE'], limit: approvedReadMax })) {

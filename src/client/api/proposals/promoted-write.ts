@@ -3,7 +3,7 @@ import { isExcepted, ruleMatches, type Path, type Rule } from '../../../core/app
 import type { EntryView } from '../../../domain/queries/index.js'
 import { isSameWritten } from '../../../domain/differences/index.js'
 
-export interface Sides {
+export interface PromotionSides {
   /** What the change wrote. Undefined for a deletion. */
   readonly wrote: EntryView['content'] | undefined
   /** The entries of today. */
@@ -18,7 +18,7 @@ export interface SourceWrite {
   readonly path: Path | undefined
   /** True if the promotion has a copy at that place, or a value that its author has given. */
   readonly isWritten: boolean
-  readonly sides: Sides | 'unreadable' | 'not-active'
+  readonly sides: PromotionSides | 'unreadable' | 'not-active'
 }
 
 export type Omission =
@@ -45,7 +45,7 @@ export function accountFor(
 }
 
 /** Secrets cannot be compared. That of the target counts unless the source's has been replaced after it. */
-function hasArrived({ wrote, source, target }: Sides): boolean {
+function hasArrived({ wrote, source, target }: PromotionSides): boolean {
   if (source?.content.kind === 'sealed' && target?.content.kind === 'sealed')
     return source.createRevision === source.modRevision || target.modRevision >= source.modRevision
   return [wrote, source?.content].some((content) => isSameWritten(content, target?.content))

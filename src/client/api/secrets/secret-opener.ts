@@ -1,7 +1,7 @@
 /** Opens the sealed values of a reader. One that cannot be opened is noted, and fails only what reads it. */
 import { readSealedFor, recipientMark } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
-import type { Secret, Secrets } from '../../../domain/formats/settings/deliver.js'
+import type { GuardedSecret, Secrets } from '../../../domain/formats/settings/deliver.js'
 import type { Json } from '../../../core/signing/index.js'
 import { sealedSetting } from './sealed-mark.js'
 import { openSealedContent, recipientsIn, type SealedContent } from './sealing.js'
@@ -46,7 +46,7 @@ export class SecretOpener {
       if (sealed !== null && isRead(path)) outcomes.set(path, await this.#outcomeOf(path, sealed))
     }
     const opensSome = [...outcomes.values()].some(({ content }) => !(content instanceof Error))
-    const secrets = new Map<string, Secret>()
+    const secrets = new Map<string, GuardedSecret>()
     for (const [path, { sealed, content }] of outcomes) {
       if (content instanceof CountersignError) {
         const mayLackIdentity = await this.#mayLackIdentity(sealed, opensSome)

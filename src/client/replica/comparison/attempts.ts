@@ -8,7 +8,7 @@ import type { Values } from '../decision/values.js'
 import { attemptMsMax } from '../limits.js'
 import type { Program } from '../program.js'
 import type { AskForOrder, DatedProblem } from '../reporter.js'
-import type { Clock } from '../time.js'
+import type { ReplicaClock } from '../time.js'
 import type { EarlierValues } from './earlier-values.js'
 import { OwnRequests } from './own-requests.js'
 import {
@@ -16,8 +16,8 @@ import {
   isAway,
   type Errand,
   type Happening,
-  type Order,
-  type State,
+  type ComparisonOrder,
+  type ComparisonState,
   type Verified,
 } from './states.js'
 import { step } from './step.js'
@@ -31,11 +31,11 @@ interface AttemptsOptions {
   readonly failure: () => DatedProblem | undefined
   /** Called when the report or the values of the program are to change. */
   readonly changed: () => void
-  readonly clock: Clock
+  readonly clock: ReplicaClock
   readonly signal: AbortSignal
 }
 
-export class Attempts {
+export class ComparisonAttempts {
   readonly #options: AttemptsOptions
   readonly #requests = new OwnRequests()
   #state = initialState
@@ -53,7 +53,7 @@ export class Attempts {
     if (options.program.requests !== undefined) void this.#countRequests()
   }
 
-  get state(): State {
+  get state(): ComparisonState {
     return this.#state
   }
 
@@ -156,7 +156,7 @@ export class Attempts {
     }
   }
 
-  async #verify(order: Order): Promise<Verified> {
+  async #verify(order: ComparisonOrder): Promise<Verified> {
     const { program, findEarlier, running, failure, clock } = this.#options
     const own = running()
     if (own === undefined) return 'unanswered'

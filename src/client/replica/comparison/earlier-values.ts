@@ -1,7 +1,7 @@
 /** Works out from receipts what a failing replica would run if a change were rolled back. A node's word is not enough. */
 import { hasEnded } from '../decision/questions.js'
 import { isReadBy, isSame, isUnset, type Values, type VersionedValue } from '../decision/values.js'
-import type { Range } from '../../../base/prefixes.js'
+import type { PathRange } from '../../../base/prefixes.js'
 import type { Ledger } from '../ledger.js'
 import { PastWrites } from '../past-writes.js'
 
@@ -20,7 +20,7 @@ export async function findEarlierValues(
     ledger,
     range,
     nowMs,
-  }: { readonly ledger: Ledger; readonly range: Range; readonly nowMs: number },
+  }: { readonly ledger: Ledger; readonly range: PathRange; readonly nowMs: number },
 ): Promise<EarlierValues | undefined> {
   let untilMs = await ledger.automaticRollbackUntil(changeId)
   if (untilMs <= nowMs) return undefined

@@ -7,20 +7,20 @@
  * A program that ends leads to `crashed`, after an attempt by way of `lingering`. Without an order, the replica is `gone`.
  */
 import type { Hex16, ReportedAttempt } from '../../../core/approval/index.js'
-import type { Symptom, Turn } from '../../../domain/rollouts/index.js'
-import type { Health } from '../decision/types.js'
+import type { ComparisonSymptom, Turn } from '../../../domain/rollouts/index.js'
+import type { ProgramHealth } from '../decision/types.js'
 import type { DatedProblem } from '../reporter.js'
 import type { EarlierValues } from './earlier-values.js'
 
 /** What a node asks for: the values from before the change, or a restart with the approved ones. */
-export interface Order {
+export interface ComparisonOrder {
   readonly kind: 'earlier' | 'approved'
   readonly changeId: Hex16
-  readonly symptom: Symptom
+  readonly symptom: ComparisonSymptom
 }
 
 /** An order that the replica has verified. */
-export interface Attempt extends Order, EarlierValues {
+export interface ComparisonAttempt extends ComparisonOrder, EarlierValues {
   /** The paths that the change has set. */
   readonly paths: readonly string[]
   /** How the program has failed with the approved values. Raised errors are no failure. */
@@ -29,7 +29,7 @@ export interface Attempt extends Order, EarlierValues {
 
 /** Whatever a node says, an attempt begins only from these phases. */
 export type Offering =
-  | { readonly kind: 'unwell'; readonly symptom: Symptom; readonly sinceMs: number }
+  | { readonly kind: 'unwell'; readonly symptom: ComparisonSymptom; readonly sinceMs: number }
   /** It waits for an order until `untilMs`. */
   | { readonly kind: 'crashed'; readonly untilMs: number }
 
@@ -37,12 +37,12 @@ export type Phase =
   | { readonly kind: 'well' }
   | Offering
   /** It works out the earlier values from receipts. */
-  | { readonly kind: 'verifying'; readonly from: Offering; readonly order: Order }
+  | { readonly kind: 'verifying'; readonly from: Offering; readonly order: ComparisonOrder }
   /** It lets all nodes hear that it is about to begin, and then asks again. */
-  | { readonly kind: 'ready'; readonly from: Offering; readonly attempt: Attempt }
+  | { readonly kind: 'ready'; readonly from: Offering; readonly attempt: ComparisonAttempt }
   /** The program is yet to get the values of the attempt. */
-  | { readonly kind: 'switching'; readonly attempt: Attempt }
-  | { readonly kind: 'trying'; readonly attempt: Attempt; readonly sinceMs: number }
+  | { readonly kind: 'switching'; readonly attempt: ComparisonAttempt }
+  | { readonly kind: 'trying'; readonly attempt: ComparisonAttempt; readonly sinceMs: number }
   /** The program is yet to get the approved values. */
   | { readonly kind: 'leaving' }
   /** It has them. This lasts until its health is known, and a healthy one is warm. */
@@ -51,19 +51,19 @@ export type Phase =
   | { readonly kind: 'lingering'; readonly isFailure: boolean }
   | { readonly kind: 'gone' }
 
-export interface State {
+export interface ComparisonState {
   readonly phase: Phase
   /** What the reports say. The failure of an attempt stays in them for a while. */
   readonly reported: ReportedAttempt | undefined
   /** The attempt whose `failure` stands in for the program's health, until that is known with the approved values. */
-  readonly standIn: Attempt | undefined
+  readonly standIn: ComparisonAttempt | undefined
   /** True from when an attempt stops a running program until that is healthy with the approved values. */
   readonly owesStart: boolean
   /** The orders about requests that it has followed. It follows none twice, so no node can keep restarting it while it serves. */
-  readonly followed: readonly Order[]
+  readonly followed: readonly ComparisonOrder[]
 }
 
-export const initialState: State = {
+export const initialState: ComparisonState = {
   phase: { kind: 'well' },
   reported: undefined,
   standIn: undefined,
@@ -75,10 +75,10 @@ export const initialState: State = {
 export type OwnFinding = 'raised' | 'usual' | 'unclear'
 
 /** `refused`: the program's check refuses the earlier values. `unanswered`: no node has answered the look-ups. */
-export type Verified = Attempt | 'declined' | 'refused' | 'unanswered'
+export type Verified = ComparisonAttempt | 'declined' | 'refused' | 'unanswered'
 
 export type Happening =
-  | { readonly kind: 'observed'; readonly health: Health; readonly requests: OwnFinding }
+  | { readonly kind: 'observed'; readonly health: ProgramHealth; readonly requests: OwnFinding }
   /** The results of `wait`, `ask` and `verify`. */
   | { readonly kind: 'due' }
   | { readonly kind: 'answered'; readonly turn: Turn | undefined }
@@ -93,15 +93,15 @@ export type Happening =
   /** The replica is asked to end. */
   | { readonly kind: 'stopped' }
 
-export type Event = Happening & { readonly nowMs: number }
+export type ComparisonEvent = Happening & { readonly nowMs: number }
 
 /** One of these is under way in each phase but `well` and `gone`. A new phase calls it off, and its result never comes. */
 export type Errand =
   | { readonly kind: 'wait'; readonly ms: number }
   | { readonly kind: 'ask'; readonly deadlineMs: number }
-  | { readonly kind: 'verify'; readonly order: Order }
+  | { readonly kind: 'verify'; readonly order: ComparisonOrder }
 
-export type Action =
+export type ComparisonAction =
   | Errand
   /** Has the replica give the program the values of the phase. */
   | { readonly kind: 'apply' }
@@ -109,8 +109,8 @@ export type Action =
   | { readonly kind: 'warn'; readonly text: string }
 
 export interface Next {
-  readonly state: State
-  readonly actions: readonly Action[]
+  readonly state: ComparisonState
+  readonly actions: readonly ComparisonAction[]
 }
 
 /** True while the program may have other values than those of the record. */

@@ -1,17 +1,17 @@
 /** The rules of a replica's part in a comparison (docs/reference/rollout-rules.md#comparisons). They do no I/O. */
 import type { ReportedAttempt } from '../../../core/approval/index.js'
 import { shortId } from '../../../base/short-id.js'
-import { warmUpMs, type Symptom, type Turn } from '../../../domain/rollouts/index.js'
+import { warmUpMs, type ComparisonSymptom, type Turn } from '../../../domain/rollouts/index.js'
 import { failingMsMin, heartbeatMsMin, lookUpMsMax } from '../limits.js'
 import type {
-  Action,
-  Attempt,
-  Event,
+  ComparisonAction,
+  ComparisonAttempt,
+  ComparisonEvent,
   Next,
   Offering,
-  Order,
+  ComparisonOrder,
   Phase,
-  State,
+  ComparisonState,
   Verified,
 } from './states.js'
 
@@ -24,10 +24,10 @@ const lingerMs = 2500
  */
 export const readyMs = 2000
 
-type Observed = Extract<Event, { kind: 'observed' }>
+type Observed = Extract<ComparisonEvent, { kind: 'observed' }>
 type In<Kind extends Phase['kind']> = Extract<Phase, { kind: Kind }>
 
-export function step(state: State, event: Event): Next {
+export function step(state: ComparisonState, event: ComparisonEvent): Next {
   const { nowMs } = event
   switch (event.kind) {
     case 'observed':
@@ -51,7 +51,7 @@ export function step(state: State, event: Event): Next {
   }
 }
 
-function onObserved(state: State, event: Observed): Next {
+function onObserved(state: ComparisonState, event: Observed): Next {
   const { phase } = state
   const { health, nowMs } = event
   const symptom = symptomIn(event)
@@ -83,17 +83,25 @@ function onObserved(state: State, event: Observed): Next {
   }
 }
 
-function symptomIn({ health, requests }: Observed): Symptom | undefined {
+function symptomIn({ health, requests }: Observed): ComparisonSymptom | undefined {
   if (health === 'failing') return 'failure'
   return health === 'healthy' && requests === 'raised' ? 'requests' : undefined
 }
 
-const settle = (state: State, symptom: Symptom | undefined, sinceMs: number): Next =>
+const settle = (
+  state: ComparisonState,
+  symptom: ComparisonSymptom | undefined,
+  sinceMs: number,
+): Next =>
   enter(state, symptom === undefined ? { kind: 'well' } : { kind: 'unwell', symptom, sinceMs })
 
 const healthByRequests = { raised: 'failing', usual: 'healthy', unclear: 'starting' } as const
 
-function observeAttempt(state: State, { attempt, sinceMs }: In<'trying'>, event: Observed): Next {
+function observeAttempt(
+  state: ComparisonState,
+  { attempt, sinceMs }: In<'trying'>,
+  event: Observed,
+): Next {
   const said = state.reported?.health
   if (event.health === 'failing') {
     // A program that takes values in place gets some time to recover.
@@ -106,9 +114,9 @@ function observeAttempt(state: State, { attempt, sinceMs }: In<'trying'>, event:
   return stay(sayHealth(state, attempt, healthByRequests[event.requests]))
 }
 
-function onDue(state: State, nowMs: number): Next {
+function onDue(state: ComparisonState, nowMs: number): Next {
   const { phase } = state
-  const ask: Action = { kind: 'ask', deadlineMs: lookUpMsMax }
+  const ask: ComparisonAction = { kind: 'ask', deadlineMs: lookUpMsMax }
   switch (phase.kind) {
     case 'unwell':
       return stay(state, nowMs < phase.sinceMs + failingMsMin ? wait(heartbeatMsMin) : ask)
@@ -135,7 +143,7 @@ function onDue(state: State, nowMs: number): Next {
 }
 
 /** While no node answers, all stays as it is. */
-function onAnswer(state: State, turn: Turn | undefined, nowMs: number): Next {
+function onAnswer(state: ComparisonState, turn: Turn | undefined, nowMs: number): Next {
   const { phase } = state
   switch (phase.kind) {
     case 'unwell':
@@ -156,7 +164,12 @@ function onAnswer(state: State, turn: Turn | undefined, nowMs: number): Next {
   }
 }
 
-function takeOrder(state: State, from: Offering, turn: Turn | undefined, nowMs: number): Next {
+function takeOrder(
+  state: ComparisonState,
+  from: Offering,
+  turn: Turn | undefined,
+  nowMs: number,
+): Next {
   if (turn === undefined) return goOnOffering(state, from, turn, nowMs)
   // If the question is refused, no order will come, and the nodes must not wait for an attempt.
   const offered = say(state, turn.state === 'free' ? undefined : { kind: 'offer' })
@@ -168,7 +181,7 @@ function takeOrder(state: State, from: Offering, turn: Turn | undefined, nowMs: 
 }
 
 function beginIfRepeated(
-  state: State,
+  state: ComparisonState,
   { attempt, from }: In<'ready'>,
   turn: Turn | undefined,
   nowMs: number,
@@ -185,7 +198,7 @@ function beginIfRepeated(
 }
 
 function goOnIfNeeded(
-  state: State,
+  state: ComparisonState,
   phase: In<'switching' | 'trying'>,
   turn: Turn | undefined,
   nowMs: number,
@@ -195,31 +208,39 @@ function goOnIfNeeded(
   if (isOver || (isInVain(state, attempt) && turn?.state !== 'wait'))
     return finish(state, phase, nowMs)
   // If no other replica fails, the one with the earlier values makes the second attempt too.
-  const second: Attempt = { ...attempt, kind: 'approved' }
+  const second: ComparisonAttempt = { ...attempt, kind: 'approved' }
   const order = turn && orderIn(turn, 'failure')
   if (attempt.kind === 'earlier' && order !== undefined && isSameOrder(order, second))
     return switchTo(state, second)
   return stay(state, pauseAfter(turn))
 }
 
-const isInVain = ({ reported }: State, { kind }: Attempt): boolean =>
+const isInVain = ({ reported }: ComparisonState, { kind }: ComparisonAttempt): boolean =>
   kind === 'earlier' && reported?.health === 'failing'
 
-const isSameOrder = (a: Order, b: Order): boolean =>
+const isSameOrder = (a: ComparisonOrder, b: ComparisonOrder): boolean =>
   a.kind === b.kind && a.changeId === b.changeId && a.symptom === b.symptom
 
-function orderIn({ compared, triesEarlier }: Turn, symptom: Symptom): Order | undefined {
+function orderIn(
+  { compared, triesEarlier }: Turn,
+  symptom: ComparisonSymptom,
+): ComparisonOrder | undefined {
   if (compared === undefined) return undefined
   return { kind: triesEarlier === true ? 'earlier' : 'approved', changeId: compared, symptom }
 }
 
-function goOnOffering(state: State, phase: Offering, turn: Turn | undefined, nowMs: number): Next {
+function goOnOffering(
+  state: ComparisonState,
+  phase: Offering,
+  turn: Turn | undefined,
+  nowMs: number,
+): Next {
   if (phase.kind === 'unwell') return stay({ ...state, phase }, pauseAfter(turn))
   const mayBeOrdered = turn?.state === 'wait' && nowMs < phase.untilMs
   return mayBeOrdered ? enter(state, phase) : endUnlessOwed(state)
 }
 
-function onVerified(state: State, result: Verified, nowMs: number): Next {
+function onVerified(state: ComparisonState, result: Verified, nowMs: number): Next {
   const { phase } = state
   if (phase.kind !== 'verifying') return stay(state)
   const { from, order } = phase
@@ -231,9 +252,9 @@ function onVerified(state: State, result: Verified, nowMs: number): Next {
 }
 
 function decline(
-  state: State,
+  state: ComparisonState,
   from: Offering,
-  { changeId }: Order,
+  { changeId }: ComparisonOrder,
   health: 'failing' | 'declined',
   nowMs: number,
 ): Next {
@@ -241,7 +262,7 @@ function decline(
   return from.kind === 'crashed' ? endUnlessOwed(declined) : settle(declined, from.symptom, nowMs)
 }
 
-function onTaken(state: State, nowMs: number): Next {
+function onTaken(state: ComparisonState, nowMs: number): Next {
   const { phase, standIn } = state
   if (phase.kind === 'switching')
     return enter(state, { kind: 'trying', attempt: phase.attempt, sinceMs: nowMs })
@@ -252,20 +273,20 @@ function onTaken(state: State, nowMs: number): Next {
 }
 
 /** The approved values are tried again until the program takes them. */
-function onRejected(state: State): Next {
+function onRejected(state: ComparisonState): Next {
   const { phase } = state
   const isEarlier = phase.kind === 'switching' && phase.attempt.kind === 'earlier'
   return isEarlier ? fail(state, phase.attempt) : stay(state)
 }
 
-function onOvertaken(state: State, nowMs: number): Next {
+function onOvertaken(state: ComparisonState, nowMs: number): Next {
   const { phase } = state
   if (isProgramDown(phase) || phase.kind === 'well' || phase.kind === 'unwell') return stay(state)
   if ('from' in phase) return enter(say(state, { kind: 'offer' }), phase.from)
   return enter(say(state, undefined), { kind: 'returning', warmAtMs: nowMs })
 }
 
-function onEnded(state: State, isFailure: boolean, nowMs: number): Next {
+function onEnded(state: ComparisonState, isFailure: boolean, nowMs: number): Next {
   const { phase, standIn } = state
   if (phase.kind === 'switching' || phase.kind === 'leaving') return stay(state)
   // A worker that has only done its work shows nothing.
@@ -289,21 +310,22 @@ function onEnded(state: State, isFailure: boolean, nowMs: number): Next {
   )
 }
 
-function awaitOrder(state: State, isFailure: boolean, nowMs: number): Next {
+function awaitOrder(state: ComparisonState, isFailure: boolean, nowMs: number): Next {
   if (!isFailure) return endUnlessOwed(state)
   return onDue({ ...state, phase: { kind: 'crashed', untilMs: nowMs + lingerMs } }, nowMs)
 }
 
 /** A program may outlast an outage, and yet be unable to start during one. No supervisor need be there to restart it. */
-const endUnlessOwed = (state: State): Next => (state.owesStart ? leave(state) : end(state))
+const endUnlessOwed = (state: ComparisonState): Next =>
+  state.owesStart ? leave(state) : end(state)
 
-function end(state: State): Next {
+function end(state: ComparisonState): Next {
   const { kind } = state.reported ?? {}
   const ended = kind === 'offer' || kind === 'ready' ? say(state, { kind: 'ended' }) : state
   return enter({ ...ended, standIn: undefined }, { kind: 'gone' })
 }
 
-function switchTo(state: State, attempt: Attempt): Next {
+function switchTo(state: ComparisonState, attempt: ComparisonAttempt): Next {
   const id = shortId(attempt.changeId)
   const harm = attempt.symptom === 'failure' ? 'causes the failure' : 'harms requests'
   const text =
@@ -314,12 +336,12 @@ function switchTo(state: State, attempt: Attempt): Next {
   return enter(starting, { kind: 'switching', attempt }, { kind: 'warn', text }, { kind: 'apply' })
 }
 
-function fail(state: State, attempt: Attempt): Next {
+function fail(state: ComparisonState, attempt: ComparisonAttempt): Next {
   const failed = sayHealth(state, attempt, 'failing')
   return attempt.kind === 'earlier' ? leave(failed) : stay(failed)
 }
 
-function finish(state: State, phase: In<'switching' | 'trying'>, nowMs: number): Next {
+function finish(state: ComparisonState, phase: In<'switching' | 'trying'>, nowMs: number): Next {
   const { kind, symptom } = phase.attempt
   const over = isInVain(state, phase.attempt)
     ? state
@@ -328,7 +350,7 @@ function finish(state: State, phase: In<'switching' | 'trying'>, nowMs: number):
   return enter(over, { kind: 'returning', warmAtMs: nowMs })
 }
 
-function leave(state: State): Next {
+function leave(state: ComparisonState): Next {
   const text = 'Going back to the approved values.'
   return enter(state, { kind: 'leaving' }, { kind: 'warn', text }, { kind: 'apply' })
 }
@@ -338,23 +360,33 @@ function isProgramDown(phase: Phase): boolean {
   return kind === 'crashed' || kind === 'lingering' || kind === 'gone'
 }
 
-const say = (state: State, reported: ReportedAttempt | undefined): State => ({ ...state, reported })
+const say = (state: ComparisonState, reported: ReportedAttempt | undefined): ComparisonState => ({
+  ...state,
+  reported,
+})
 
 const sayHealth = (
-  state: State,
-  { kind, changeId }: Order,
+  state: ComparisonState,
+  { kind, changeId }: ComparisonOrder,
   health: 'starting' | 'healthy' | 'failing',
-): State => say(state, { kind, changeId, health })
+): ComparisonState => say(state, { kind, changeId, health })
 
-const stay = (state: State, ...actions: readonly Action[]): Next => ({ state, actions })
+const stay = (state: ComparisonState, ...actions: readonly ComparisonAction[]): Next => ({
+  state,
+  actions,
+})
 
-function enter(state: State, phase: Phase, ...actions: readonly Action[]): Next {
+function enter(
+  state: ComparisonState,
+  phase: Phase,
+  ...actions: readonly ComparisonAction[]
+): Next {
   const isAtRest = phase.kind === 'well' || phase.kind === 'gone'
   const errands = isAtRest ? [] : [wait(askAgainMs.min)]
   return { state: { ...state, phase }, actions: [...actions, ...errands] }
 }
 
-const wait = (ms: number): Action => ({ kind: 'wait', ms })
+const wait = (ms: number): ComparisonAction => ({ kind: 'wait', ms })
 
-const pauseAfter = (turn: Turn | undefined): Action =>
+const pauseAfter = (turn: Turn | undefined): ComparisonAction =>
   wait(Math.min(askAgainMs.max, Math.max(askAgainMs.min, turn?.askAgainMs ?? heartbeatMsMin)))

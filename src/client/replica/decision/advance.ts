@@ -1,29 +1,41 @@
-/** The last resort, if holding changes back finds nothing: a unit keeps its own values, and adds each delivery that passes. */
+/** The last resort, if holding changes back finds nothing: a replica keeps its own values, and adds each delivery that passes. */
 import { heldChangesMax } from '../limits.js'
 import { checkForGap, checkValues } from './check.js'
-import type { Fault } from './faults.js'
-import { applyWrites, isUndoing, type Delivery, type Missed, type Write } from './missed.js'
+import type { ValueFault } from './faults.js'
+import {
+  applyWrites,
+  isUndoing,
+  type MissedDelivery,
+  type Missed,
+  type MissedWrite,
+} from './missed.js'
 import type { Asking } from './questions.js'
-import type { Choice, HeldChange, Obstacle, Selection, Situation } from './types.js'
+import type {
+  ValuesChoice,
+  HeldChange,
+  ReplicaObstacle,
+  ValuesSelection,
+  Situation,
+} from './types.js'
 import { isSame, isUnset, type Values } from './values.js'
 
 interface RefusedSnapshot {
   readonly snapshot: Values
   readonly missed: Missed
-  readonly fault: Fault
+  readonly fault: ValueFault
 }
 
 interface Progress {
-  readonly target: Selection
+  readonly target: ValuesSelection
   /** The deliveries that did not pass, and that no later one has overwritten. The oldest comes first. */
-  readonly refused: readonly Obstacle[]
+  readonly refused: readonly ReplicaObstacle[]
 }
 
 export function* advanceRunning(
   situation: Situation,
-  running: Selection,
+  running: ValuesSelection,
   { snapshot, missed, fault }: RefusedSnapshot,
-): Asking<Choice> {
+): Asking<ValuesChoice> {
   // First values are taken all together or not at all.
   const isDivisible = missed.isDivisible && !isUnset(running.values)
   // Without the history, a change that is held back may show only its harmless part, also through a later end.
@@ -47,11 +59,11 @@ export function* advanceRunning(
 
 function* tryDeliveries(
   situation: Situation,
-  running: Selection,
+  running: ValuesSelection,
   missed: Missed,
-  deliveries: readonly Delivery[],
+  deliveries: readonly MissedDelivery[],
 ): Asking<Progress> {
-  let taken: readonly Write[] = []
+  let taken: readonly MissedWrite[] = []
   // Rollbacks and ends go first, or a rejected attempt with an older delivery would bring back what is over.
   const undoing = deliveries.flatMap(({ writes }) => writes.filter(isUndoing))
   if (undoing.length > 0) {
@@ -59,7 +71,7 @@ function* tryDeliveries(
     if ((yield* checkValues(situation, values)) === null) taken = undoing
   }
 
-  let refused: (Delivery & Obstacle)[] = []
+  let refused: (MissedDelivery & ReplicaObstacle)[] = []
   for (const delivery of deliveries.slice(-heldChangesMax)) {
     const paths = new Set(delivery.writes.map(({ path }) => path))
     refused = refused.filter((older) => older.writes.some(({ path }) => !paths.has(path)))
@@ -74,12 +86,16 @@ function* tryDeliveries(
 }
 
 /** Once a temporary value is overwritten, no watch tells of its early end. */
-function mayHaveEnded({ writes }: Delivery, snapshot: Values): boolean {
+function mayHaveEnded({ writes }: MissedDelivery, snapshot: Values): boolean {
   return writes.some(
     ({ path, value, endsAt }) => endsAt !== undefined && !isSame(value, snapshot.get(path)),
   )
 }
 
-function mayBelongTo({ revision }: Delivery, change: HeldChange, running: Selection): boolean {
+function mayBelongTo(
+  { revision }: MissedDelivery,
+  change: HeldChange,
+  running: ValuesSelection,
+): boolean {
   return revision <= running.upTo || revision === change.revision || revision === change.deliveredAt
 }

@@ -1,14 +1,14 @@
 /** Says whether a program can take some values, by the record and by its own check. */
 import { CountersignError } from '../../../base/errors.js'
-import type { Fault } from './faults.js'
-import { isUndoing, type Write } from './missed.js'
+import type { ValueFault } from './faults.js'
+import { isUndoing, type MissedWrite } from './missed.js'
 import { ask, type Asking } from './questions.js'
 import { covers, isInForce } from './refusals.js'
-import type { Refusal, Situation } from './types.js'
+import type { RefusedValues, Situation } from './types.js'
 import { twinsOf, type Values } from './values.js'
 
 /** Returns why the program cannot take these values, or null. */
-export function* checkValues(situation: Situation, values: Values): Asking<Fault | null> {
+export function* checkValues(situation: Situation, values: Values): Asking<ValueFault | null> {
   const { record, health, nowMs, traits } = situation
   const refusal = record.refused.findLast((one) => isInForce(one, nowMs) && covers(one, values))
   if (refusal !== undefined) return { ...faultOfRefusal(refusal), whole: traits.prefix }
@@ -26,12 +26,12 @@ function* returnsToGood({ record: { running, good } }: Situation, values: Values
   return (yield* ask('check', running.values)) === null
 }
 
-/** A delivery that is taken out of order must not delete a value whose move to another prefix the unit still lacks. */
+/** A delivery that is taken out of order must not delete a value whose move to another prefix the replica still lacks. */
 export function checkForGap(
   { snapshot, traits }: Situation,
-  writes: readonly Write[],
+  writes: readonly MissedWrite[],
   values: Values,
-): Fault | null {
+): ValueFault | null {
   for (const { path } of writes.filter((one) => one.value === null && !isUndoing(one))) {
     const twins = twinsOf(traits, path)
     const moved = twins.find((one) => snapshot?.get(one) !== undefined)
@@ -41,12 +41,12 @@ export function checkForGap(
   return null
 }
 
-export function faultOfGap(deleted: string, moved: string): Fault {
+export function faultOfGap(deleted: string, moved: string): ValueFault {
   const why = `The deletion of ${deleted} waits for ${moved}, which is held back.`
   return { kind: 'gap', error: new CountersignError('VALUES_REFUSED', why), paths: [deleted] }
 }
 
-export function faultOfRefusal({ kind, why, paths }: Refusal): Fault {
+export function faultOfRefusal({ kind, why, paths }: RefusedValues): ValueFault {
   if (kind === 'reverted') {
     const message = 'The cluster was lost with these values.'
     const error = new CountersignError('VALUES_REVERTED', message, { details: { why } })

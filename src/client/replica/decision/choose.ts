@@ -1,18 +1,18 @@
-/** Chooses the values that a unit should run. pace.ts says when it may take them. */
+/** Chooses the values that a replica should run. pace.ts says when it may take them. */
 import { isAtOrBelow } from '../../../core/approval/index.js'
 import { maxOf, minOf } from '../../../base/lists.js'
 import { advanceRunning } from './advance.js'
 import { checkValues } from './check.js'
-import { isVague, type Fault } from './faults.js'
+import { isVague, type ValueFault } from './faults.js'
 import { holdBack } from './hold-back/search.js'
-import type { Search, ValidValues } from './hold-back/types.js'
+import type { HoldBackSearch, ValidValues } from './hold-back/types.js'
 import type { Missed } from './missed.js'
 import type { Asking } from './questions.js'
 import { selectAll } from './record.js'
-import type { Choice, Obstacle, Selection, Situation } from './types.js'
+import type { ValuesChoice, ReplicaObstacle, ValuesSelection, Situation } from './types.js'
 import { isUnset, type Values } from './values.js'
 
-type Finding = ValidValues | { readonly target: undefined; readonly fault: Fault }
+type Finding = ValidValues | { readonly target: undefined; readonly fault: ValueFault }
 
 /**
  * Returns the first of these that the program can take:
@@ -24,7 +24,7 @@ export function* chooseTarget(
   situation: Situation,
   snapshot: Values,
   missed: Missed,
-): Asking<Choice> {
+): Asking<ValuesChoice> {
   const { record, traits } = situation
   const newest = { ...selectAll(snapshot), isWhole: situation.isAheadOfStages !== true }
   const isUndone = missed.undoing.length > 0
@@ -42,19 +42,19 @@ export function* chooseTarget(
 /** Returns these values without the changes that are at fault, or the fault if that does not help. */
 export function* findValidValues(
   situation: Situation,
-  newest: Selection,
-  suspects: Search['suspects'] = 'any value',
+  newest: ValuesSelection,
+  suspects: HoldBackSearch['suspects'] = 'any value',
 ): Asking<Finding> {
-  const check: Search['check'] = (values) => checkValues(situation, values)
+  const check: HoldBackSearch['check'] = (values) => checkValues(situation, values)
   const fault = yield* check(newest.values)
   if (fault === null) return { target: newest }
-  const search: Search = { ...situation, newest, check, suspects }
+  const search: HoldBackSearch = { ...situation, newest, check, suspects }
   const found = situation.hasHistory ? yield* holdBack(search, fault) : undefined
   return found ?? { target: undefined, fault }
 }
 
 /** Blames the newest of the values that a fault names. A vague fault has refused the older ones too, so it gets the oldest. */
-function locateFault(snapshot: Values, fault: Fault): Obstacle {
+function locateFault(snapshot: Values, fault: ValueFault): ReplicaObstacle {
   const revisions = [...snapshot]
     .filter(([path]) => fault.paths.some((blamed) => isAtOrBelow(path, blamed)))
     .map(([, { revision }]) => revision)

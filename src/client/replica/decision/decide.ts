@@ -1,16 +1,16 @@
 /**
- * Decides what a unit, which is one replica of a service, does next.
+ * Decides what one replica of a service does next.
  *
  * An example: a healthy program under `exec` runs POOL=5 and LOG=info, from revision 10. Revision 11 sets POOL=null,
  * which no environment can hold. Revision 12 sets LOG=debug.
  *
- * 1. `findMissed` compares the running values with the cluster's snapshot. The unit lacks the deliveries 11 and 12.
+ * 1. `findMissed` compares the running values with the cluster's snapshot. The replica lacks the deliveries 11 and 12.
  * 2. `chooseTarget` checks the snapshot, and gets a fault that names POOL. It holds change 11 back, and lets the value
  *    from before that change stand in. The target is POOL=5 and LOG=debug.
  * 3. `pruneFallbacks` has nothing to do, because no running value is over: none was rolled back or has ended.
  * 4. `chooseAction` sees that the target needs a restart, and returns `ask for turn`.
  *
- * When a node answers `go`, the unit decides again. The first three steps give the same, and the last returns `apply`.
+ * When a node answers `go`, the replica decides again. The first three steps give the same, and the last returns `apply`.
  *
  * The decision looks at states and never at events, so it gives the same answer after a watch, a listing and a restart.
  * It does no I/O: read `yield*` as `await` (questions.ts).
@@ -23,12 +23,12 @@ import { findOverwrittenEnds } from './overwritten-ends.js'
 import { chooseAction } from './pace.js'
 import type { Asking } from './questions.js'
 import { findLastGood } from './record.js'
-import type { Apply, Choice, Decision, Selection, Situation } from './types.js'
+import type { Apply, ValuesChoice, ReplicaDecision, ValuesSelection, Situation } from './types.js'
 import type { Values } from './values.js'
 
 const namedPathsMax = 50
 
-export function* decide(situation: Situation): Asking<Decision> {
+export function* decide(situation: Situation): Asking<ReplicaDecision> {
   const { snapshot, record, dateMs } = situation
   const reverting = situation.isCutOff ? yield* revertCutOff(situation) : undefined
   if (reverting !== undefined) return reverting
@@ -50,7 +50,7 @@ export function* decide(situation: Situation): Asking<Decision> {
   return { ...choice, standInEndsAt: ended.nextAt ?? choice.standInEndsAt, over, action }
 }
 
-/** Only the unit knows what the restored cluster lacks. */
+/** Only the replica knows what the restored cluster lacks. */
 function warnOfRestore(restoredAt: number, { deliveries }: Missed): string | undefined {
   const restored = deliveries.find(({ revision }) => revision === restoredAt)
   if (restored === undefined) return undefined
@@ -60,14 +60,14 @@ function warnOfRestore(restoredAt: number, { deliveries }: Missed): string | und
 
 /**
  * Removes rolled-back and ended values from both fallbacks. Those are the running values, which a program keeps if it
- * rejects the target, and the last good ones, to which the unit returns after a crash or a cut-off.
+ * rejects the target, and the last good ones, to which the replica returns after a crash or a cut-off.
  */
 function* pruneFallbacks(
   situation: Situation,
   snapshot: Values,
   missed: Missed,
-  { target, obstacle }: Choice,
-): Asking<Pick<Decision, 'over'> & Pick<Apply, 'fallback'>> {
+  { target, obstacle }: ValuesChoice,
+): Asking<Pick<ReplicaDecision, 'over'> & Pick<Apply, 'fallback'>> {
   const { running } = situation.record
   const lastGood = findLastGood(situation)
   if (missed.undoing.length === 0 || running === undefined || lastGood === undefined) return {}
@@ -86,10 +86,10 @@ function* pruneFallbacks(
 /** Applies the rollbacks and ends that a selection has missed. Returns undefined if the program cannot take the result. */
 function* pruneSelection(
   situation: Situation,
-  selection: Selection,
+  selection: ValuesSelection,
   missed: Missed,
-  target: Selection | undefined,
-): Asking<Selection | undefined> {
+  target: ValuesSelection | undefined,
+): Asking<ValuesSelection | undefined> {
   const pruned = applyWrites(selection, missed, missed.undoing)
   if (pruned.values.equals(target?.values)) return target
   return (yield* findValidValues(situation, pruned)).target

@@ -2,7 +2,7 @@
 import type { CountersignError } from '../../../base/errors.js'
 import type { Blame } from '../../../domain/formats/settings/undeliverable.js'
 
-export type Fault = Cause & Omit<Blame, 'isClash'> & { readonly error: CountersignError }
+export type ValueFault = Cause & Omit<Blame, 'isClash'> & { readonly error: CountersignError }
 
 type Cause =
   /** The program's check has named the paths that it refuses or misses. */
@@ -17,15 +17,15 @@ type Cause =
   | { readonly kind: 'gap' }
   /** The program got these values, and rejected them. */
   | { readonly kind: 'refused' }
-  /** The program got these values, and the unit then lost the cluster. */
+  /** The program got these values, and the replica then lost the cluster. */
   | { readonly kind: 'reverted' }
 
 /** True if any value that the program reads may be the cause. */
-export function isVague({ kind }: Fault): boolean {
+export function isVague({ kind }: ValueFault): boolean {
   return kind === 'vague' || kind === 'broken check'
 }
 
 /** True if the values passed the check, and were given up only after a program had got them. */
-export function wasTried(fault: Fault | undefined): boolean {
+export function wasTried(fault: ValueFault | undefined): boolean {
   return fault?.kind === 'refused' || fault?.kind === 'reverted'
 }

@@ -1,17 +1,23 @@
-/** What a unit does while it has only its record. */
+/** What a replica does while it has only its record. */
 import { checkValues, faultOfRefusal } from './check.js'
 import type { Asking } from './questions.js'
 import { isInForce } from './refusals.js'
-import type { Apply, Decision, Obstacle, Selection, Situation } from './types.js'
+import type {
+  Apply,
+  ReplicaDecision,
+  ReplicaObstacle,
+  ValuesSelection,
+  Situation,
+} from './types.js'
 import { isUnset, type VersionedValue } from './values.js'
 
-type Start = Pick<Apply, 'target' | 'fallback'> & Pick<Decision, 'warning'>
+type Start = Pick<Apply, 'target' | 'fallback'> & Pick<ReplicaDecision, 'warning'>
 
 const overWarning =
   'Starting with values that were rolled back or have ended, because no node answers and no others will do.'
 
 /** A program that runs keeps its values. Any other starts with the best that the record has. */
-export function* decideOffline(situation: Situation): Asking<Decision> {
+export function* decideOffline(situation: Situation): Asking<ReplicaDecision> {
   const { record, health, nowMs } = situation
   const { running } = record
   const cutOff = record.refused.findLast((one) => one.kind === 'reverted' && isInForce(one, nowMs))
@@ -20,7 +26,7 @@ export function* decideOffline(situation: Situation): Asking<Decision> {
     return { target: running, obstacle, action: { kind: 'stay' } }
   }
 
-  let refused: Obstacle | undefined
+  let refused: ReplicaObstacle | undefined
   for (const { target, fallback, warning } of listStarts(situation, running)) {
     const fault = yield* checkValues(situation, target.values)
     if (fault === null) {
@@ -33,7 +39,7 @@ export function* decideOffline(situation: Situation): Asking<Decision> {
 }
 
 /** Lists the stored values, best first. Even values that are over are better than no start. */
-function listStarts(situation: Situation, running: Selection): readonly Start[] {
+function listStarts(situation: Situation, running: ValuesSelection): readonly Start[] {
   const { good, verdict, isOver } = situation.record
   const earlier = good === undefined || isUnset(good.values) ? [] : [good]
   const ranked = isOver || verdict === 'failed' ? [...earlier, running] : [running, ...earlier]
@@ -48,8 +54,8 @@ function listStarts(situation: Situation, running: Selection): readonly Start[] 
   })
 }
 
-/** No rollback can reach a unit that a change has cut off, so it goes back by itself. Returns undefined if it cannot. */
-export function* revertCutOff(situation: Situation): Asking<Decision | undefined> {
+/** No rollback can reach a replica that a change has cut off, so it goes back by itself. Returns undefined if it cannot. */
+export function* revertCutOff(situation: Situation): Asking<ReplicaDecision | undefined> {
   const { good, running, unconfirmed, isOver } = situation.record
   if (good === undefined || unconfirmed === undefined) return undefined
   const target = endTemporaryValues(situation, good)
@@ -60,7 +66,7 @@ export function* revertCutOff(situation: Situation): Asking<Decision | undefined
 }
 
 /** Replaces each temporary value whose time is over with the one from before it. */
-function endTemporaryValues({ record, dateMs }: Situation, own: Selection): Selection {
+function endTemporaryValues({ record, dateMs }: Situation, own: ValuesSelection): ValuesSelection {
   const edits = new Map<string, VersionedValue | null>()
   // The value beneath a temporary one may be temporary too.
   for (const { path, revision, atMs, earlier } of record.ends.toReversed()) {

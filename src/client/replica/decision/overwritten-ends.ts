@@ -1,9 +1,16 @@
 /**
- * The end of a temporary change writes nothing at a path that a later change has overwritten. A unit that waits with
+ * The end of a temporary change writes nothing at a path that a later change has overwritten. A replica that waits with
  * that later change must therefore end the value by itself.
  */
 import { findFirstEnd, type Missed } from './missed.js'
-import { ask, hasEnded, isProven, type Asking, type Found, type PastWrite } from './questions.js'
+import {
+  ask,
+  hasEnded,
+  isProven,
+  type Asking,
+  type FoundValue,
+  type PastWrite,
+} from './questions.js'
 import type { Situation } from './types.js'
 import type { Edits, Values, VersionedValue } from './values.js'
 
@@ -29,7 +36,7 @@ export function* findOverwrittenEnds(
     if (undone.has(path)) continue
     const own = yield* ask('originOf', path, running.values.get(path))
     if (!isProven(own) || own.revision > running.values.revision) continue
-    let write: Found = own
+    let write: FoundValue = own
     while (isProven(write) && hasEnded(write, dateMs)) write = yield* ask('before', write)
     if (write === own) inForce.push(own)
     else if (write !== 'unknown') edits.set(path, write === 'unset' ? null : write.value)

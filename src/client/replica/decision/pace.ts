@@ -1,21 +1,21 @@
 /**
- * Says when a unit may take its target (docs/reference/rollout-rules.md#rolling-restarts). A node's answer can only delay
+ * Says when a replica may take its target (docs/reference/rollout-rules.md#rolling-restarts). A node's answer can only delay
  * verified values.
  */
 import { findValidValues } from './choose.js'
 import type { Missed } from './missed.js'
 import { ask, type Asking } from './questions.js'
 import { passInPlace, passStoppedTurns } from './stopped-turns.js'
-import type { Action, Apply, Selection, Situation } from './types.js'
+import type { ReplicaAction, Apply, ValuesSelection, Situation } from './types.js'
 import { isUnset, type Edits } from './values.js'
 
-/** Returns `apply` if the unit may do that now, and otherwise what it does meanwhile. `ended` is from overwritten-ends.ts. */
+/** Returns `apply` if the replica may do that now, and otherwise what it does meanwhile. `ended` is from overwritten-ends.ts. */
 export function* chooseAction(
   situation: Situation,
   apply: Apply,
   missed: Missed,
   ended: Edits,
-): Asking<Action> {
+): Asking<ReplicaAction> {
   const action = yield* paceTarget(situation, apply, missed, ended)
   const { running } = situation.record
   if (action.kind === 'apply' || action.kind === 'stay' || running === undefined) return action
@@ -27,7 +27,7 @@ function* paceTarget(
   apply: Apply,
   missed: Missed,
   ended: Edits,
-): Asking<Action> {
+): Asking<ReplicaAction> {
   const { record, health, turn, traits } = situation
   const { running } = record
   const { values, upTo } = apply.target
@@ -44,7 +44,7 @@ function* paceTarget(
   if (turn.answer?.state === 'stopped') {
     return yield* passStoppedTurns(situation, apply, { running, missed, ended })
   }
-  // A unit that has given values up has had its turn with them, and the others wait for the outcome.
+  // A replica that has given values up has had its turn with them, and the others wait for the outcome.
   if (situation.hasGivenUp) return apply
 
   switch (health) {
@@ -62,7 +62,7 @@ function* paceTarget(
 }
 
 /** A rollback can leave a program with values that it rejects. Holding those back takes nothing new, and needs no turn. */
-function* repairRunning(situation: Situation, running: Selection): Asking<Apply | undefined> {
+function* repairRunning(situation: Situation, running: ValuesSelection): Asking<Apply | undefined> {
   if (situation.health === 'idle') return undefined
   const { target } = yield* findValidValues(situation, running)
   if (target === undefined || target.values.equals(running.values)) return undefined
@@ -70,10 +70,14 @@ function* repairRunning(situation: Situation, running: Selection): Asking<Apply 
 }
 
 /** Keeps healthy replicas from restarting together: by the nodes' turns, or else by a random delay. */
-function awaitTurn({ turn, traits, nowMs }: Situation, running: Selection, apply: Apply): Action {
+function awaitTurn(
+  { turn, traits, nowMs }: Situation,
+  running: ValuesSelection,
+  apply: Apply,
+): ReplicaAction {
   const { answer, sinceMs = nowMs } = turn
   const { revision } = apply.target.values
-  const applyAt = (untilMs: number): Action =>
+  const applyAt = (untilMs: number): ReplicaAction =>
     apply.reason === 'rollback' || nowMs >= untilMs ? apply : { kind: 'wait', untilMs }
 
   const delayed = traits.delayMs > 0 ? applyAt(sinceMs + traits.delayMs) : apply
@@ -87,7 +91,7 @@ function awaitTurn({ turn, traits, nowMs }: Situation, running: Selection, apply
 }
 
 /** The nodes know nothing of a stand-in that ends, which it does on all replicas at the same moment. */
-function mayEndStandIn(running: Selection, target: Selection): boolean {
+function mayEndStandIn(running: ValuesSelection, target: ValuesSelection): boolean {
   if (target.isWhole) return false
   const edits = [...running.values.editsTo(target.values).values()]
   return edits.some((value) => (value?.revision ?? 0) <= running.upTo)

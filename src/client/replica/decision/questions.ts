@@ -2,11 +2,11 @@
  * The decision does no I/O. Where it needs a fact that is too costly to fetch beforehand, it yields a question, and goes on
  * with the answer. No question changes anything.
  */
-import type { Fault } from './faults.js'
-import type { Selection } from './types.js'
+import type { ValueFault } from './faults.js'
+import type { ValuesSelection } from './types.js'
 import type { Values, VersionedValue } from './values.js'
 
-/** A write as this unit got it. */
+/** A write as this replica got it. */
 export interface Delivered {
   /** Null for a deletion. */
   readonly value: VersionedValue | null
@@ -22,7 +22,7 @@ export interface PastWrite extends Omit<Delivered, 'deliveredAt'> {
   readonly path: string
   readonly changeId: string
   readonly revision: number
-  /** Undefined if its stages have not reached the unit. */
+  /** Undefined if its stages have not reached the replica. */
   readonly deliveredAt: number | undefined
   /** The writes that are taken or held back together with this one, which is among them. */
   readonly group: readonly PastWrite[]
@@ -35,21 +35,21 @@ export interface PastWrite extends Omit<Delivered, 'deliveredAt'> {
 }
 
 /** `unknown` means that no node can prove the write to this reader. */
-export type Found = PastWrite | 'unset' | 'unknown'
+export type FoundValue = PastWrite | 'unset' | 'unknown'
 
 export interface Questions {
   /** Why can the program not take these values? */
-  check(values: Values): Fault | null
+  check(values: Values): ValueFault | null
   /** Would these values restart or reload the program? */
   interrupts(values: Values): boolean
   /** Which writes lead from these values to the snapshot's at this path? The oldest comes first. */
-  writesSince(path: string, own: Selection): readonly Delivered[] | 'unknown'
+  writesSince(path: string, own: ValuesSelection): readonly Delivered[] | 'unknown'
   /** In which write was this value, or its deletion, approved? A rollback only brings such a write back. */
-  originOf(path: string, value: VersionedValue | undefined): Found
+  originOf(path: string, value: VersionedValue | undefined): FoundValue
   /** What did the path have before this write? That is never a value which was rolled back. */
-  before(write: PastWrite): Found
+  before(write: PastWrite): FoundValue
   /** The same, past writes of the same content that have no receipt. A restriction makes people write values again. */
-  beforeRepeats(write: PastWrite): Found
+  beforeRepeats(write: PastWrite): FoundValue
   /** Was the path written before this revision? */
   wasSet(path: string, before: number): boolean
   /** Since which revision had the path been set without a break at this write? That is a node's word. */
@@ -58,13 +58,13 @@ export interface Questions {
   recentPaths(prefix: string): readonly string[]
 }
 
-export interface Question {
+export interface ReplicaQuestion {
   readonly name: keyof Questions
   readonly about: readonly unknown[]
 }
 
 /** A computation that may ask questions before it returns. ../inquiry.ts runs it, and answers them. */
-export type Asking<Result> = Generator<Question, Result, unknown>
+export type Asking<Result> = Generator<ReplicaQuestion, Result, unknown>
 
 export function* ask<Name extends keyof Questions>(
   name: Name,
@@ -73,7 +73,7 @@ export function* ask<Name extends keyof Questions>(
   return (yield { name, about }) as ReturnType<Questions[Name]>
 }
 
-export function isProven(found: Found): found is PastWrite {
+export function isProven(found: FoundValue): found is PastWrite {
   return found !== 'unset' && found !== 'unknown'
 }
 

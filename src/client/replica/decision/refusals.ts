@@ -1,8 +1,8 @@
-/** How a unit remembers the values that it has given up, so that it does not try them over and over. */
+/** How a replica remembers the values that it has given up, so that it does not try them over and over. */
 import { canonicalText, sha256OfText } from '../../../core/signing/index.js'
 import { refusalsKeptMax, refusalsMax } from '../limits.js'
 import type { PastWrite } from './questions.js'
-import type { Apply, Refusal, UnitRecord } from './types.js'
+import type { Apply, RefusedValues, ReplicaRecord } from './types.js'
 import { isSame, Values } from './values.js'
 
 export function digestOf(values: Values, paths: readonly string[]): string {
@@ -11,16 +11,16 @@ export function digestOf(values: Values, paths: readonly string[]): string {
 }
 
 /** True if these values have what was refused, whatever they have at other paths. */
-export function covers({ paths, digest }: Refusal, values: Values): boolean {
+export function covers({ paths, digest }: RefusedValues, values: Values): boolean {
   return digestOf(values, paths) === digest
 }
 
-export function isInForce({ retryAt }: Refusal, nowMs: number): boolean {
+export function isInForce({ retryAt }: RefusedValues, nowMs: number): boolean {
   return retryAt === null || nowMs < retryAt
 }
 
 /** Adds a refusal, in place of an earlier one of the same values. */
-export function addRefusal(record: UnitRecord, refusal: Refusal): UnitRecord {
+export function addRefusal(record: ReplicaRecord, refusal: RefusedValues): ReplicaRecord {
   const others = record.refused.filter(
     ({ digest, paths }) => digest !== refusal.digest || paths.join() !== refusal.paths.join(),
   )
@@ -28,7 +28,7 @@ export function addRefusal(record: UnitRecord, refusal: Refusal): UnitRecord {
 }
 
 /** Records that the program has rejected the target because of its values. */
-export function recordRejection(record: UnitRecord, action: Apply, why: string): UnitRecord {
+export function recordRejection(record: ReplicaRecord, action: Apply, why: string): ReplicaRecord {
   const { target, fallback } = action
   const paths = findSuspectPaths(record, target.values)
   let next = addRefusal(record, rejectionOf(target.values, paths, why))
@@ -40,16 +40,16 @@ export function recordRejection(record: UnitRecord, action: Apply, why: string):
 }
 
 /** Refuses all values until the next attempt. That suits a failure for which no value is to blame, such as a full disk. */
-export function pauseAttempt(record: UnitRecord, { target }: Apply, why: string): UnitRecord {
+export function pauseAttempt(record: ReplicaRecord, { target }: Apply, why: string): ReplicaRecord {
   return addRefusal(record, rejectionOf(target.values, [], why))
 }
 
-/** Records that other replicas have rejected these writes of one change, as if the unit's own program had. */
+/** Records that other replicas have rejected these writes of one change, as if the replica's own program had. */
 export function recordRejectionElsewhere(
-  record: UnitRecord,
+  record: ReplicaRecord,
   writes: readonly PastWrite[],
   snapshot: Values,
-): UnitRecord {
+): ReplicaRecord {
   const current = writes.filter(({ path, value }) => isSame(value, snapshot.get(path)))
   // A change that was overwritten as a whole could still come back as a stand-in.
   const suspects = current.length > 0 ? current : writes
@@ -63,12 +63,12 @@ export function recordRejectionElsewhere(
 }
 
 /** Ends the pause of the last attempt. What the program has rejected stays refused. */
-export function beginAttempt(record: UnitRecord): UnitRecord {
+export function beginAttempt(record: ReplicaRecord): ReplicaRecord {
   return { ...record, refused: record.refused.filter((refusal) => !isPause(refusal)) }
 }
 
 /** Begins an attempt in which the program may get again what it has rejected. */
-export function beginRetry(record: UnitRecord): UnitRecord {
+export function beginRetry(record: ReplicaRecord): ReplicaRecord {
   const next = beginAttempt(record)
   // A search that started over after each pause would never get further.
   if (record.refused.some(isPause) && countOpenRefusals(record) < refusalsKeptMax) return next
@@ -76,22 +76,22 @@ export function beginRetry(record: UnitRecord): UnitRecord {
   return { ...next, refused }
 }
 
-function rejectionOf(values: Values, paths: readonly string[], why: string): Refusal {
+function rejectionOf(values: Values, paths: readonly string[], why: string): RefusedValues {
   const digest = digestOf(values, paths)
   return { kind: 'refused', revision: values.revision, why, paths, digest, retryAt: null }
 }
 
 /** The cause lies in what differs from the running values, unless a rollback has left the program with rejected ones. */
-function findSuspectPaths({ running, refused }: UnitRecord, values: Values): readonly string[] {
+function findSuspectPaths({ running, refused }: ReplicaRecord, values: Values): readonly string[] {
   const own = running?.values ?? new Values()
   const earlier = refused.filter((one) => one.kind === 'refused' && covers(one, own))
   return [...new Set([...own.editsTo(values).keys(), ...earlier.flatMap(({ paths }) => paths)])]
 }
 
-function isPause({ paths }: Refusal): boolean {
+function isPause({ paths }: RefusedValues): boolean {
   return paths.length === 0
 }
 
-function countOpenRefusals({ refused }: UnitRecord): number {
+function countOpenRefusals({ refused }: ReplicaRecord): number {
   return refused.filter(({ retryAt }) => retryAt === null).length
 }

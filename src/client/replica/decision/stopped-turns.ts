@@ -1,18 +1,18 @@
 /**
  * The nodes stop a rolling restart when a change harms a replica. Emergencies, switches, rollbacks and ends must not wait
- * behind that change. So the unit offers to take each of them alone, and a node says which one may pass.
+ * behind that change. So the replica offers to take each of them alone, and a node says which one may pass.
  */
 import { unwrittenEnd } from '../../../core/approval/index.js'
 import { passingMax } from '../limits.js'
 import { checkForGap, checkValues } from './check.js'
 import { findValidValues } from './choose.js'
-import { applyWrites, isUndoing, type Delivery, type Missed } from './missed.js'
+import { applyWrites, isUndoing, type MissedDelivery, type Missed } from './missed.js'
 import { ask, type Asking } from './questions.js'
-import type { Action, Apply, Selection, Situation } from './types.js'
+import type { ReplicaAction, Apply, ValuesSelection, Situation } from './types.js'
 import type { Edits } from './values.js'
 
 interface Backlog {
-  readonly running: Selection
+  readonly running: ValuesSelection
   readonly missed: Missed
   /** Ends the temporary values for which the cluster writes no end. */
   readonly ended: Edits
@@ -24,7 +24,7 @@ export function* passStoppedTurns(
   situation: Situation,
   { target, ends = [] }: Apply,
   backlog: Backlog,
-): Asking<Action> {
+): Asking<ReplicaAction> {
   const { health, turn } = situation
   if (health === 'starting' || health === 'unready') return { kind: 'wait' }
   const offers = yield* listOffers(situation, backlog)
@@ -54,7 +54,11 @@ function* listOffers(
   { running, missed, ended }: Backlog,
   { isInPlace = false } = {},
 ): Asking<readonly Offer[]> {
-  const afterEnds: Selection = { ...running, values: running.values.with(ended), isWhole: false }
+  const afterEnds: ValuesSelection = {
+    ...running,
+    values: running.values.with(ended),
+    isWhole: false,
+  }
   const candidates = missed.isDivisible ? missed.deliveries.filter(mayPass) : []
   const offers: Offer[] = []
   const overwritten = new Set<string>()
@@ -84,6 +88,6 @@ function* listOffers(
   return offers
 }
 
-function mayPass({ writes }: Delivery): boolean {
+function mayPass({ writes }: MissedDelivery): boolean {
   return writes.some(({ kind }) => kind !== 'change')
 }

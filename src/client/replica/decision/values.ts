@@ -1,6 +1,6 @@
-/** The values of a unit at one revision. */
+/** The values of a replica at one revision. */
 import { isAtOrBelow, isLayoutPath } from '../../../core/approval/index.js'
-import { prefixesIn, type Range } from '../../../base/prefixes.js'
+import { prefixesIn, type PathRange } from '../../../base/prefixes.js'
 import { sealedIn } from '../../api/secrets/sealed-mark.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 
@@ -27,11 +27,11 @@ export function isUnset(values: Iterable<readonly [path: string, value: unknown]
   return true
 }
 
-export const isReadBy = (range: Range, path: string): boolean =>
+export const isReadBy = (range: PathRange, path: string): boolean =>
   prefixesIn(range).some((prefix) => isAtOrBelow(path, prefix))
 
 /** Returns the paths that have the same name under the other prefixes. */
-export function twinsOf({ within = [] }: Range, path: string): readonly string[] {
+export function twinsOf({ within = [] }: PathRange, path: string): readonly string[] {
   const own = within.find((prefix) => path.startsWith(prefix))
   if (own === undefined || isLayoutPath(path)) return []
   return within.filter((one) => one !== own).map((prefix) => prefix + path.slice(own.length))

@@ -16,7 +16,7 @@ import {
   setOfStrings,
   text,
   within,
-  type Check,
+  type FormCheck,
   type FieldsOf,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
@@ -24,7 +24,7 @@ import type { CheckBody, CheckReport } from '../types.js'
 import { predates } from './features.js'
 import { head } from './propose.js'
 
-const pathOrRoot: Check = (value, at) => (value === '/' ? null : path(value, at))
+const pathOrRoot: FormCheck = (value, at) => (value === '/' ? null : path(value, at))
 
 const plainFields: FieldsOf<Omit<CheckBody, 'program' | 'awaits' | 'interim'>> = {
   ...head,
@@ -56,7 +56,7 @@ export const checkResultBody = object<CheckBody>(
 )
 
 /** An earlier level refuses an outcome in the words of its builds. */
-export function checkResultBodyAt(level: number): Check {
+export function checkResultBodyAt(level: number): FormCheck {
   return predates(level, 'trials') ? resultBeforeTrials : checkResultBody
 }
 
@@ -80,7 +80,7 @@ const linkForm = /^https?:\/\/[A-Za-z0-9[][\w.:[\]-]*(?:[/?#][\w.~:/?#[\]@!$&'()
 
 const linkText = text(limits.checkLinkBytesMax)
 
-const link: Check = (value, at) =>
+const link: FormCheck = (value, at) =>
   linkText(value, at) ??
   (linkForm.test(value as string)
     ? null

@@ -18,7 +18,7 @@ import {
   optional,
   required,
   setOfStrings,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { path } from '../forms/path.js'
 import { limits } from '../limits.js'
@@ -160,7 +160,7 @@ const nodeDetection = object<NodeDetectBody>(
 )
 
 /** Type `detect` is about a node if it names one, and otherwise about a change. */
-const detectBody: Check = (body, at) =>
+const detectBody: FormCheck = (body, at) =>
   (isObject(body) && Object.hasOwn(body, 'node') ? nodeDetection : changeDetection)(body, at)
 
 const ackBody = object<AckBody>({ ...head, person: required(id), seen: required(seen) })
@@ -190,7 +190,7 @@ type DecodedBody =
   | { readonly kind: 'ok'; readonly signed: SignedBody }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-export const bodyForms: Partial<Record<PayloadWord, Check>> = {
+export const bodyForms: Partial<Record<PayloadWord, FormCheck>> = {
   propose: proposeBody,
   approve: decisionBody,
   reject: decisionBody,
@@ -250,7 +250,7 @@ function* decodeInSteps(
 function checkBody(
   word: PayloadWord,
   body: JsonObject,
-  check: Check,
+  check: FormCheck,
   {
     level,
     envelope,

@@ -43,7 +43,7 @@ export const features = {
   stages: 7,
   /** Detectors report unhealthy nodes, and `/sys/cluster/autopilot` says what follows. */
   healing: 7,
-  /** Signals keep separate samples for each unit (a process or host). */
+  /** Metrics keep separate samples for each replica (a process or host). */
   signalUnits: 7,
   /** A change that reduces monitoring counts as weakening the cluster. */
   guardedMonitoring: 7,
@@ -67,7 +67,7 @@ export const features = {
   schemaPatterns: 12,
   /** Rules require stages, or that a value was active under another prefix first. */
   requiredStages: 13,
-  /** Units report what they have applied. A stage waits for that, and their failures roll a change back. */
+  /** Replicas report what they have applied. A stage waits for that, and their failures roll a change back. */
   unitReports: 13,
   /** A layout must fall under the rules of the values that it orders, and schemas do not apply to it. */
   layouts: 13,
@@ -87,9 +87,9 @@ export const features = {
   authorities: 15,
   /** Rules and freezes cover all settings that a write changes for readers, and not only its path. */
   effects: 15,
-  /** Approvers can let a stage pass without reports of units. */
+  /** Approvers can let a stage pass without reports of replicas. */
   waivers: 15,
-  /** A value stands only while its units are healthy, and `promote.except` names the values that need not. */
+  /** A value stands only while its replicas are healthy, and `promote.except` names the values that need not. */
   provenPromotions: 15,
   /** A change of settings can have thousands of paths. Its leaves leave out what does not fit. */
   largeChanges: 15,
@@ -115,7 +115,7 @@ export const features = {
   rightToRead: 16,
   /** A change can replace a running rollout, and keeps its approvals when that is rolled back. */
   replacements: 16,
-  /** The units of a stage follow from a seed that the activation gives, and not from the change's id. */
+  /** The replicas of a stage follow from a seed that the activation gives, and not from the change's id. */
   seededRollouts: 16,
   /** An agent's proposal must name its registered sponsor, and no other author can name one. */
   registeredSponsors: 16,
@@ -123,13 +123,13 @@ export const features = {
   rollbacksBeforeStages: 16,
   /** The tally of a recovery says what ended the incident. The state machine only stores that. */
   incidentEndings: 16,
-  /** A stage that has cured failing units passes without the rest of its time. */
+  /** A stage that has cured failing replicas passes without the rest of its time. */
   cures: 16,
   /** The exact inverse of a change or of a rollback needs neither stages nor a promotion, however late. */
   lateRollbacks: 16,
   /** A change with stages can give up its rollback from the last stage on. */
   rotations: 16,
-  /** Digests and releases are promoted, and the second of two linked changes waits until the first has stood with healthy units. */
+  /** Digests and releases are promoted, and the second of two linked changes waits until the first has stood with healthy replicas. */
   promotedDeployments: 16,
   /** Writing a secret of a list or mapping reaches the rules for that value's members. */
   sealedParts: 16,

@@ -23,7 +23,7 @@ import {
   setOfStrings,
   text,
   within,
-  type Check,
+  type FormCheck,
   type FieldsOf,
 } from '../forms/shape.js'
 import { ticket } from '../forms/ticket.js'
@@ -36,7 +36,7 @@ import type {
   PathRevision,
   ProposeBody,
   RequestSummary,
-  UnitCounts,
+  ReplicaCounts,
 } from '../types.js'
 import { checkRoutineFields, lifetime } from './routine.js'
 
@@ -47,7 +47,7 @@ export const head = {
   notAfter: required(integer()),
 }
 
-const value: Check = (json, at) =>
+const value: FormCheck = (json, at) =>
   measureDepth(json) <= valueDepthMax
     ? null
     : refusal('VALUE_NOT_CANONICAL', `${at} is nested deeper than ${valueDepthMax}`, { field: at })
@@ -104,16 +104,16 @@ const op = choose(
   'must be a put with exactly one of value, detached and sealed, or a delete',
 )
 
-const ops = (max: number): Check => setOf(op, by('path'), { min: 1, max })
+const ops = (max: number): FormCheck => setOf(op, by('path'), { min: 1, max })
 
 const pathRevision = object<PathRevision>({
   path: required(path),
   modRevision: required(integer()),
 })
 
-const pathRevisions = (max: number): Check => setOf(pathRevision, by('path'), { min: 1, max })
+const pathRevisions = (max: number): FormCheck => setOf(pathRevision, by('path'), { min: 1, max })
 
-const rollback = (opsMax: number): Check =>
+const rollback = (opsMax: number): FormCheck =>
   object<NonNullable<ProposeBody['rollback']>>(
     {
       plan: required(oneOf('inverse', 'ops', 'none')),
@@ -156,7 +156,7 @@ const requestSummary = object<RequestSummary>({
 
 const originReport = object<OriginReport>({
   replicas: optional(
-    object<UnitCounts>({
+    object<ReplicaCounts>({
       reached: required(integer()),
       applied: required(integer()),
       failed: required(integer()),
@@ -229,9 +229,12 @@ const fields = (opsMax: number): FieldsOf<ProposeBody> => ({
   ),
 })
 
-export const proposeBody: Check = object<ProposeBody>(fields(limits.opsMax), checkWhole)
+export const proposeBody: FormCheck = object<ProposeBody>(fields(limits.opsMax), checkWhole)
 
-export const largeProposeBody: Check = object<ProposeBody>(fields(limits.largeOpsMax), checkWhole)
+export const largeProposeBody: FormCheck = object<ProposeBody>(
+  fields(limits.largeOpsMax),
+  checkWhole,
+)
 
 function checkWhole(body: ProposeBody): Refusal | null {
   if (body.revision > 1 !== (body.previousDigest !== undefined)) {

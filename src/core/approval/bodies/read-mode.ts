@@ -12,14 +12,14 @@ import {
   optional,
   required,
   text,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { FileInput, ReadMode } from '../report-types.js'
 
 const isPlace = (place: string): boolean => place === '/' || isPath(place.replace(/\/$/, ''))
 
-export const place: Check = (value, at) =>
+export const place: FormCheck = (value, at) =>
   typeof value === 'string' && isPlace(value)
     ? null
     : invalid(at, 'must be a path, or a prefix that ends in "/"')

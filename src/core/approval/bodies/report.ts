@@ -1,4 +1,4 @@
-/** The forms of what units say of themselves, signed and plain (docs/reference/unit-reports.md). */
+/** The forms of what replicas say of themselves, signed and plain (docs/reference/unit-reports.md). */
 import type { Refusal } from '../../../base/errors.js'
 import type { Json } from '../../signing/json.js'
 import {
@@ -15,18 +15,18 @@ import {
   required,
   text,
   within,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
-import type { PlainReport, ReportBody, UnitReport } from '../report-types.js'
-import type { Label, UnitProblem } from '../types.js'
+import type { PlainReport, ReportBody, ReplicaReport } from '../report-types.js'
+import type { Label, ReplicaProblem } from '../types.js'
 import { place } from './read-mode.js'
 import { detailFields } from './report-details.js'
 
 const isNoControl = (c: number): boolean => c >= 0x20 && (c < 0x7f || c > 0x9f)
 
 /** Takes every name that a watch takes. */
-function word(min: number): Check {
+function word(min: number): FormCheck {
   const wellFormed = text(4 * limits.readerTextMax, { min })
   const why = `must have at most ${limits.readerTextMax} characters, and no control character`
   return (value, at) =>
@@ -37,14 +37,14 @@ function word(min: number): Check {
 
 const label = object<Label>({ name: required(word(1)), value: required(word(0)) })
 
-const problem = object<UnitProblem>({
+const problem = object<ReplicaProblem>({
   kind: required(oneOf('refused', 'failing', 'reverted', 'silent', 'died')),
   revision: required(integer()),
   why: optional(text(limits.reportWhyBytesMax)),
   forMs: optional(integer()),
 })
 
-const unit = object<UnitReport>(
+const replica = object<ReplicaReport>(
   {
     unit: required(word(1)),
     labels: optional(listOf(label, { max: limits.readerLabelsMax })),
@@ -74,20 +74,20 @@ export const reportBody = object<ReportBody>(
     at: required(integer()),
     everyMs,
     relays: optional(integer()),
-    units: required(listOf(unit, { max: limits.reportUnitsMax })),
+    units: required(listOf(replica, { max: limits.reportUnitsMax })),
   },
   (body) => (body.relays === undefined ? relayOnlyField(body.units) : null),
 )
 
 const plainReport = object<PlainReport>(
-  { everyMs, units: required(listOf(unit, { min: 1, max: limits.reportUnitsMax })) },
+  { everyMs, units: required(listOf(replica, { min: 1, max: limits.reportUnitsMax })) },
   (body) => relayOnlyField(body.units),
 )
 
-function relayOnlyField(units: readonly UnitReport[]): Refusal | null {
-  const at = units.findIndex((one) => one.person !== undefined || one.presence === 'unreporting')
+function relayOnlyField(replicas: readonly ReplicaReport[]): Refusal | null {
+  const at = replicas.findIndex((one) => one.person !== undefined || one.presence === 'unreporting')
   if (at < 0) return null
-  const field = units[at]?.person === undefined ? 'presence' : 'person'
+  const field = replicas[at]?.person === undefined ? 'presence' : 'person'
   return invalid(within(`units[${at}]`, field), 'is set only by a node or an edge')
 }
 
@@ -103,8 +103,8 @@ export function decodePlainReport(
     : { kind: 'refused', refusal }
 }
 
-/** Returns the size of a unit's name, labels, paths and run. Its other fields have limits of their own. */
-export function textBytesOf({ unit, labels = [], reads, run = '' }: UnitReport): number {
+/** Returns the size of a replica's name, labels, paths and run. Its other fields have limits of their own. */
+export function textBytesOf({ unit, labels = [], reads, run = '' }: ReplicaReport): number {
   let bytes = Buffer.byteLength(unit) + Buffer.byteLength(run)
   for (const { name, value } of labels) bytes += Buffer.byteLength(name) + Buffer.byteLength(value)
   for (const path of reads) bytes += path.length

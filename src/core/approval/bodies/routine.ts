@@ -1,12 +1,12 @@
 /** The fields that a standing approval, a use of one and a temporary change must not be combined with. */
 import type { Refusal } from '../../../base/errors.js'
 import { duration, durationMs, durationText } from '../forms/duration.js'
-import { invalid, type Check } from '../forms/shape.js'
+import { invalid, type FormCheck } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import { isStandingPath, standingPrefix } from '../standing-path.js'
 import type { Duration, Op, ProposeBody } from '../types.js'
 
-export const lifetime: Check = (value, at) =>
+export const lifetime: FormCheck = (value, at) =>
   duration(value, at) ??
   (durationMs(value as Duration) > 0 && durationMs(value as Duration) <= limits.lastsMsMax
     ? null

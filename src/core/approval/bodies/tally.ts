@@ -1,4 +1,4 @@
-/** The shape of a tally: one node's summary of the units' reports about a change. */
+/** The shape of a tally: one node's summary of the replicas' reports about a change. */
 import type { Refusal } from '../../../base/errors.js'
 import {
   hex16,
@@ -13,11 +13,11 @@ import {
   required,
   setOfStrings,
   text,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
-import type { Ending, Selection, TallyBody, UnitCounts } from '../types.js'
-import type { UnitRecord } from '../unit-record.js'
+import type { Ending, Selection, TallyBody, ReplicaCounts } from '../types.js'
+import type { HealthRecord } from '../unit-record.js'
 import { predates } from './features.js'
 import { head } from './propose.js'
 
@@ -28,13 +28,13 @@ const selection = object<Selection>({
   ),
 })
 
-const counts = object<UnitCounts>({
+const counts = object<ReplicaCounts>({
   reached: required(integer()),
   applied: required(integer()),
   failed: required(integer()),
 })
 
-const record = object<UnitRecord>({
+const record = object<HealthRecord>({
   revision: required(integer()),
   units: required(oneOf('well', 'unwell')),
   wellMs: required(integer()),
@@ -93,7 +93,7 @@ export const tallyBody = object<TallyBody>(
 )
 
 /** An earlier level refuses a later field as unknown, as its builds did. */
-export function tallyBodyAt(level: number): Check {
+export function tallyBodyAt(level: number): FormCheck {
   if (predates(level, 'provenPromotions')) return tallyWithoutRecord
   if (predates(level, 'cures') || predates(level, 'incidentEndings')) return tallyWithoutCure
   return tallyBody

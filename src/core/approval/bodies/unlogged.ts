@@ -1,4 +1,4 @@
-/** Signed messages that never go through the log: read tokens, samples of signals, and reports of units. */
+/** Signed messages that never go through the log: read tokens, samples of signals, and reports of replicas. */
 import { refusal, type Refusal } from '../../../base/errors.js'
 import { measureJson, requestDepthMax } from '../../../base/parse-request.js'
 import { decodeCanonical } from '../../signing/canonical-json.js'
@@ -13,7 +13,7 @@ import {
   optional,
   required,
   text,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { ReportBody } from '../report-types.js'
@@ -33,7 +33,7 @@ export const tokenBody = object<ReadTokenBody>({
   audience: required(text(limits.addressBytesMax, { min: 1 })),
 })
 
-const number: Check = (value, at) =>
+const number: FormCheck = (value, at) =>
   typeof value === 'number' ? null : invalid(at, 'must be a number')
 
 const postedSample = object<SamplesBody['samples'][number]>({
@@ -91,7 +91,7 @@ export function decodeReport(envelope: Signed): Decoded<ReportBody> {
 
 function decodeAs<Body extends { readonly keyId: string }>(
   { body: bytes, keyId }: Signed,
-  check: Check,
+  check: FormCheck,
 ): Decoded<Body> {
   // The signature is verified later, so anybody may have sent these bytes.
   if (measureJson(new TextDecoder().decode(bytes)).depth > requestDepthMax) {

@@ -16,7 +16,7 @@ import {
   setOfStrings,
   text,
   uniqueListOf,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { membersOf, type Governed } from '../governed.js'
 import { limits } from '../limits.js'
@@ -55,7 +55,7 @@ const line = object<Line>({
   group: required(id),
 })
 
-const after: Check = (value, at) => {
+const after: FormCheck = (value, at) => {
   const fault = duration(value, at)
   if (fault !== null) return fault
   return durationMs(value as string) >= limits.autopilotAfterMsMin
@@ -63,14 +63,14 @@ const after: Check = (value, at) => {
     : invalid(at, fieldText.afterTooShort)
 }
 
-const autopilot: Check = object<Autopilot>({
+const autopilot: FormCheck = object<Autopilot>({
   standby: required(uniqueListOf(id, itself, { max: limits.nodesMax })),
   after: required(after),
   by: required(uniqueListOf(line, by('group'), { min: 1, max: limits.linesMax })),
   safe: required(setOfStrings(oneOf('isolate', 'replace'), { max: 2 })),
 })
 
-const isolatedNodes: Check = setOf(
+const isolatedNodes: FormCheck = setOf(
   object<IsolatedNode>({
     node: required(id),
     symptoms: required(setOfStrings(id, { max: limits.nodesMax })),

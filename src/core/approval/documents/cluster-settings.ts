@@ -1,5 +1,5 @@
 import { clockPath, featureLevelPath, features } from '../bodies/features.js'
-import { integer, invalid, oneOf, type Check } from '../forms/shape.js'
+import { integer, invalid, oneOf, type FormCheck } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { Ms } from '../types.js'
 import { followsAny, neverWeakens, type DocumentKind } from './document-kind.js'
@@ -56,7 +56,8 @@ export const noiseAcknowledgedRow: DocumentKind<number> = {
   check: () => integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
 }
 
-export const notUsedYet: Check = (_value, at) => invalid(at, 'is not used at this feature level')
+export const notUsedYet: FormCheck = (_value, at) =>
+  invalid(at, 'is not used at this feature level')
 
 /** The number of nodes that must cosign a checkpoint. The path is reserved, and no feature level accepts a value. */
 export const cosignQuorumRow: DocumentKind<never> = {

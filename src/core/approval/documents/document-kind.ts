@@ -2,9 +2,9 @@
 import type { Refusal } from '../../../base/errors.js'
 import type { Envelope } from '../../signing/envelope.js'
 import type { Verify } from '../../signing/verify.js'
-import type { Check } from '../forms/shape.js'
+import type { FormCheck } from '../forms/shape.js'
 import type { Governed } from '../governed.js'
-import type { Readers, Service, Signal, StandingApproval } from './types.js'
+import type { Readers, Service, Metric, StandingApproval } from './types.js'
 import type { AckBody, ChangeKind, Duration, Hex32, Id, Path } from '../types.js'
 
 /** `Value` is the value at the path after a change. It includes `'deleted'` if the document may be deleted. */
@@ -20,7 +20,7 @@ export interface DocumentKind<Value> {
   /** The first feature level at which a change may write it. */
   readonly level: number
   /** Returns its shape at a feature level. The shape of a released level never changes. */
-  readonly check: (level: number) => Check
+  readonly check: (level: number) => FormCheck
   readonly mayDelete: 'deleted' extends Value ? true : false
   /** Checks the transition against the state before and after the change. {@link followsAny} allows all. */
   readonly mayFollow: (after: Value, name: string, input: Succession) => Refusal | null
@@ -70,8 +70,8 @@ export interface Deadlines {
 }
 
 export interface Watch {
-  readonly signals: ReadonlyMap<Id, Signal>
+  readonly signals: ReadonlyMap<Id, Metric>
   readonly services: ReadonlyMap<Id, Service>
-  /** The signals that a policy watches. Only changes to these can reduce monitoring. */
+  /** The metrics that a policy watches. Only changes to these can reduce monitoring. */
   readonly watched: ReadonlySet<Id>
 }

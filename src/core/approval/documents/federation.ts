@@ -25,7 +25,7 @@ import {
   required,
   uniqueListOf,
   within,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { Duration, Hex32, Id, Path, ProposeBody, Revision } from '../types.js'
@@ -103,12 +103,12 @@ export function followedSince(
   return since
 }
 
-const publicKey: Check = (value, at) => {
+const publicKey: FormCheck = (value, at) => {
   const decoded = typeof value === 'string' ? decodePublicKey(value) : null
   return decoded?.kind === 'ok' ? null : invalid(at, 'must be an Ed25519 key, SPKI in base64')
 }
 
-const prefix: Check = (value, at) =>
+const prefix: FormCheck = (value, at) =>
   typeof value === 'string' && value.endsWith('/') && isPath(value.slice(0, -1))
     ? isSystemPath(value.slice(0, -1))
       ? invalid(at, 'must be outside of /sys/')
@@ -151,7 +151,7 @@ const carriedExcept = object<Carried>(
   checkExcepted,
 )
 
-const clusterShape = (person: Check, carried: Check): Check =>
+const clusterShape = (person: FormCheck, carried: FormCheck): FormCheck =>
   object<FederatedCluster>(
     {
       name: required(clusterName),
@@ -175,7 +175,7 @@ const withPlainKeys = clusterShape(personWithPlainKey, carriedWhole)
 const withAnyKeys = clusterShape(personWithAnyKey, carriedWhole)
 const withExceptions = clusterShape(personWithAnyKey, carriedExcept)
 
-function shapeAt(level: number): Check {
+function shapeAt(level: number): FormCheck {
   if (hasFeature(level, 'wholeImports')) return withExceptions
   return predates(level, 'authenticators') ? withPlainKeys : withAnyKeys
 }

@@ -18,7 +18,7 @@ import {
   required,
   setOfStrings,
   within,
-  type Check,
+  type FormCheck,
   type FieldsOf,
 } from '../forms/shape.js'
 import type { KeyUse, Person, PersonKey, PersonKind } from './types.js'
@@ -47,7 +47,7 @@ const fields = { ...plainFields, algorithm: required(anyJson), authenticator: op
 /** The shape before the feature level that adds checks. */
 const keyWithoutChecks = object<PersonKey>(fields, checkId)
 
-const keyWithUses = (use: Check): Check =>
+const keyWithUses = (use: FormCheck): FormCheck =>
   object<PersonKey>({ ...fields, uses: required(setOfStrings(use, { min: 1, max: 4 })) }, checkId)
 
 /** The shape before the feature level that adds scoped services. */
@@ -55,7 +55,7 @@ const keyWithoutReports = keyWithUses(oneOf('propose', 'approve', 'detect', 'ana
 
 export const key = keyWithUses(oneOf('propose', 'approve', 'detect', 'analyse', 'check', 'report'))
 
-function keyAt(level: number): Check {
+function keyAt(level: number): FormCheck {
   if (predates(level, 'authenticators')) return plainKey
   if (predates(level, 'checks')) return keyWithoutChecks
   if (predates(level, 'scopedServices')) return keyWithoutReports

@@ -7,7 +7,7 @@ import {
   required,
   text,
   uniqueListOf,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { LoginReaders } from './types.js'
@@ -18,7 +18,7 @@ const name = text(limits.loginNameBytesMax, { min: 1 })
 const issuerForm =
   /^http(s:\/\/[a-z0-9.-]+|:\/\/(localhost|127\.0\.0\.1))(:\d{1,5})?(\/[\w.~%/-]*)?$/
 
-const issuer: Check = (value, at) =>
+const issuer: FormCheck = (value, at) =>
   typeof value === 'string' && issuerForm.test(value)
     ? name(value, at)
     : invalid(at, 'must be the https URL of the provider, without a query')

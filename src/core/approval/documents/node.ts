@@ -17,7 +17,7 @@ import {
   oneOf,
   required,
   text,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { GenesisNode } from './types.js'
@@ -30,7 +30,7 @@ export function isAddress(text: string): boolean {
   return colon > 0 && isPort(text.slice(colon + 1)) && isHost(text.slice(0, colon))
 }
 
-const address: Check = (value, at) =>
+const address: FormCheck = (value, at) =>
   typeof value === 'string' && value.length <= limits.addressBytesMax && isAddress(value)
     ? null
     : invalid(at, 'must be host:port, such as 10.0.0.11:7100 or [::1]:7100')
@@ -74,13 +74,13 @@ const fields = {
 }
 
 /** The shape that feature level 1 accepts in genesis, where any text is an address. */
-export const levelOneNode: Check = object<GenesisNode>({
+export const levelOneNode: FormCheck = object<GenesisNode>({
   ...fields,
   address: required(text(limits.addressBytesMax, { min: 1 })),
 })
 
 /** The shape from feature level 2: a valid address and three different valid keys. */
-export const node: Check = object<GenesisNode>(
+export const node: FormCheck = object<GenesisNode>(
   { ...fields, address: required(address) },
   checkNodeKeys,
 )

@@ -16,7 +16,7 @@ import {
   text,
   within,
   type FieldsOf,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { sortedIds } from '../governed.js'
 import { limits } from '../limits.js'
@@ -59,7 +59,7 @@ const personOrScopedService = object<Person>(fields, (one, at) => {
   return invalid(within(at, 'scope'), 'must name folders outside /sys/, such as /prod/shop/**')
 })
 
-function personAt(level: number): Check {
+function personAt(level: number): FormCheck {
   if (predates(level, 'safeguards')) return plainPerson
   if (predates(level, 'scopedServices')) return person
   return personOrScopedService

@@ -27,7 +27,7 @@ import {
   required,
   uniqueListOf,
   within,
-  type Check,
+  type FormCheck,
   type FieldsOf,
 } from '../forms/shape.js'
 import { ticket } from '../forms/ticket.js'
@@ -75,7 +75,7 @@ const line = object<Line>({
 
 const lines = uniqueListOf(line, by('group'), { min: 1, max: limits.linesMax })
 
-const riskShape = (tier: Check): Check =>
+const riskShape = (tier: FormCheck): FormCheck =>
   object<NonNullable<Rule['risk']>>({ medium: optional(tier), high: optional(tier) }, (risk, at) =>
     risk.medium === undefined && risk.high === undefined
       ? invalid(at, 'must name medium or high')
@@ -227,7 +227,7 @@ function checkRule(one: Rule, at: string): Refusal | null {
   return invalid(within(at, 'propose.agents'), 'must be never in an emergency rule')
 }
 
-const policyShape = (rule: Check): Check =>
+const policyShape = (rule: FormCheck): FormCheck =>
   object<PolicyDocument>({
     format: required(integer({ min: 1, max: 1 })),
     rules: required(uniqueListOf(rule, by('id'), { min: 1, max: limits.rulesPerPolicyMax })),
@@ -254,7 +254,7 @@ const checkWholeRule = (one: Rule, at: string): Refusal | null =>
 
 const ticketPrefixes = uniqueListOf(ticket, itself, { min: 1, max: limits.ticketPrefixesMax })
 
-const requiredTicket: Check = (value, at) => {
+const requiredTicket: FormCheck = (value, at) => {
   if (Array.isArray(value)) return ticketPrefixes(value, at)
   return value === 'required' ? null : invalid(at, 'must be "required" or a list of URL prefixes')
 }
@@ -284,12 +284,12 @@ const policyWithoutOrigins = policyShape(
   object<RuleWithout<'origins' | 'keys' | 'checks'>>(ruleFields, checkRule),
 )
 
-function documentAt(level: number): Check {
+function documentAt(level: number): FormCheck {
   return predates(level, 'provenPromotions') ? earlierDocumentAt(level) : policyDocument
 }
 
 /** Below its feature level a field is unknown, as it was to the builds of that level. */
-function earlierDocumentAt(level: number): Check {
+function earlierDocumentAt(level: number): FormCheck {
   if (predates(level, 'federation')) return policyWithoutOrigins
   if (predates(level, 'authenticators')) return policyWithoutKeys
   if (predates(level, 'checks')) return policyWithoutChecks

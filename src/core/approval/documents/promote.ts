@@ -18,14 +18,14 @@ import {
   required,
   uniqueListOf,
   within,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import { describeWrite } from '../rules/effect.js'
 import type { Path } from '../types.js'
 import type { RulePromotion } from './types.js'
 
-const prefix: Check = (value, at) =>
+const prefix: FormCheck = (value, at) =>
   typeof value === 'string' && value.endsWith('/') && isPath(value.slice(0, -1))
     ? null
     : invalid(at, 'must be a prefix that ends with a slash, such as /prod/')

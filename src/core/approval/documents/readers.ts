@@ -10,7 +10,7 @@ import {
   required,
   uniqueListOf,
   within,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import { isChangePath, isRedaction } from '../redaction.js'
@@ -29,7 +29,7 @@ const fields = {
 /** The shape before the feature level that adds private clusters and redactions. */
 const plainReaders = object<Omit<Readers, 'members' | 'login'>>(fields)
 
-const onlyTrue: Check = (value, at) => (value === true ? null : invalid(at, 'must be true'))
+const onlyTrue: FormCheck = (value, at) => (value === true ? null : invalid(at, 'must be true'))
 
 const readers = object<Readers>(
   { ...fields, members: optional(onlyTrue), login: optional(loginReaders) },

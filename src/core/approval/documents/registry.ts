@@ -30,7 +30,7 @@ import { policyRow } from './policy.js'
 import { readersRow } from './readers.js'
 import { schemaRow } from './schema.js'
 import { serviceRow } from './service.js'
-import { signalRow } from './signal.js'
+import { metricRow } from './signal.js'
 import { standingRow } from './standing.js'
 
 const rows = {
@@ -42,7 +42,7 @@ const rows = {
   schema: schemaRow,
   node: nodeRow,
   service: serviceRow,
-  signal: signalRow,
+  signal: metricRow,
   readers: readersRow,
   standing: standingRow,
   federation: federationRow,

@@ -13,7 +13,7 @@ import {
   optional,
   required,
   uniqueListOf,
-  type Check,
+  type FormCheck,
   type FieldsOf,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
@@ -24,7 +24,7 @@ import { followsAny, type DocumentKind, type Watch } from './document-kind.js'
 
 /** A number, or the path of a configuration value. With a path, the load model also sees changes to that value. */
 const amount =
-  (min: number): Check =>
+  (min: number): FormCheck =>
   (value: Json, at: string) =>
     typeof value === 'string'
       ? isPath(value)
@@ -71,12 +71,12 @@ export const serviceRow: DocumentKind<Service | 'deleted'> = {
   weakens: (written, name, { watch }) => {
     if (watch === undefined) return false
     const after = written === 'deleted' ? undefined : written
-    return !isAsVisible(watch.services.get(name), after, watch) || takesSignal(name, after, watch)
+    return !isAsVisible(watch.services.get(name), after, watch) || takesMetric(name, after, watch)
   },
 }
 
 /**
- * A service's reads and signals determine which change is blamed, so they must not shrink. One-way paths must not
+ * A service's reads and metrics determine which change is blamed, so they must not shrink. One-way paths must not
  * change either: adding one blocks its rollback, and removing one allows a rollback that may destroy data.
  */
 function isAsVisible(
@@ -84,10 +84,10 @@ function isAsVisible(
   after: Service | undefined,
   { watched }: Watch,
 ): boolean {
-  const signals = (before?.signals ?? []).filter((name) => watched.has(name))
+  const metrics = (before?.signals ?? []).filter((name) => watched.has(name))
   return (
-    signals.every((name) => after?.signals?.includes(name) === true) &&
-    (signals.length === 0 || (before?.reads ?? []).every((each) => after?.reads.includes(each))) &&
+    metrics.every((name) => after?.signals?.includes(name) === true) &&
+    (metrics.length === 0 || (before?.reads ?? []).every((each) => after?.reads.includes(each))) &&
     oneWayText(before) === oneWayText(after)
   )
 }
@@ -95,13 +95,13 @@ function isAsVisible(
 const oneWayText = (one: Service | undefined): string =>
   canonicalText((one?.oneWay ?? []).toSorted(compareCodeUnits))
 
-/** A signal belongs to one service. A second claim would hide its owner, and so the changes that may be to blame. */
-function takesSignal(name: Id, after: Service | undefined, { services, watched }: Watch): boolean {
+/** A metric belongs to one service. A second claim would hide its owner, and so the changes that may be to blame. */
+function takesMetric(name: Id, after: Service | undefined, { services, watched }: Watch): boolean {
   const owned = services.get(name)?.signals ?? []
   const others = [...services].flatMap(([other, { signals = [] }]) =>
     other === name ? [] : signals,
   )
   return (after?.signals ?? []).some(
-    (signal) => watched.has(signal) && !owned.includes(signal) && others.includes(signal),
+    (metric) => watched.has(metric) && !owned.includes(metric) && others.includes(metric),
   )
 }

@@ -1,5 +1,5 @@
 /**
- * Defines a signal at `/sys/signals/<name>`, for use in a policy's `bake.watch`, and says who may report its value. The
+ * Defines a metric at `/sys/signals/<name>`, for use in a policy's `bake.watch`, and says who may report its value. The
  * addresses and credentials of sources are in each node's own configuration (docs/reference/detectors.md#watched-metrics).
  */
 import type { Refusal } from '../../../base/errors.js'
@@ -24,14 +24,14 @@ import {
   text,
   uniqueListOf,
   within,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { Governed } from '../governed.js'
-import type { Signal, SignalSource, SourceUnits } from './types.js'
+import type { Metric, MetricSource, SourceReplicas } from './types.js'
 import type { DocumentKind } from './document-kind.js'
 
-const units = object<SourceUnits>({
+const replicas = object<SourceReplicas>({
   total: required(oneOf('sum', 'mean', 'max', 'min')),
   by: optional(text(limits.signalLabelBytesMax, { min: 1 })),
 })
@@ -43,7 +43,7 @@ const sourceFields = {
   posters: optional(uniqueListOf(id, itself, { min: 1, max: limits.namesMax })),
 }
 
-function checkSource(one: SignalSource, at: string): Refusal | null {
+function checkSource(one: MetricSource, at: string): Refusal | null {
   if ((one.kind === 'push') === (one.posters === undefined)) {
     return invalid(within(at, 'posters'), fieldText.requiredFor({ text: 'push' }))
   }
@@ -57,10 +57,10 @@ function checkSource(one: SignalSource, at: string): Refusal | null {
   return invalid(within(at, 'query'), 'must be a metric such as http.errors{service.name="api"}')
 }
 
-const source = object<SignalSource>({ ...sourceFields, units: optional(units) }, checkSource)
-const sourceWithoutUnits = object<Omit<SignalSource, 'units'>>(sourceFields, checkSource)
+const source = object<MetricSource>({ ...sourceFields, units: optional(replicas) }, checkSource)
+const sourceWithoutReplicas = object<Omit<MetricSource, 'units'>>(sourceFields, checkSource)
 
-const threshold = object<NonNullable<Signal['threshold']>>(
+const threshold = object<NonNullable<Metric['threshold']>>(
   {
     milli: required(integer({ min: -limits.signalMilliMax, max: limits.signalMilliMax })),
     of: required(integer({ min: 1, max: limits.signalSamplesMax })),
@@ -70,7 +70,7 @@ const threshold = object<NonNullable<Signal['threshold']>>(
     one.of <= one.samples ? null : invalid(within(at, 'of'), 'must be at most samples'),
 )
 
-const interval: Check = (value, at) => {
+const interval: FormCheck = (value, at) => {
   const fault = duration(value, at)
   if (fault !== null) return fault
   const ms = durationMs(value as string)
@@ -79,8 +79,8 @@ const interval: Check = (value, at) => {
     : invalid(at, 'must be from 1s to 1h')
 }
 
-const signalWith = (sourceCheck: Check): Check =>
-  object<Signal>(
+const metricWith = (sourceCheck: FormCheck): FormCheck =>
+  object<Metric>(
     {
       name: required(id),
       unit: required(text(limits.signalUnitBytesMax)),
@@ -98,15 +98,15 @@ const signalWith = (sourceCheck: Check): Check =>
         : null,
   )
 
-const signal = signalWith(source)
-const signalWithoutUnits = signalWith(sourceWithoutUnits)
+const metric = metricWith(source)
+const metricWithoutReplicas = metricWith(sourceWithoutReplicas)
 
-export const signalRow: DocumentKind<Signal | 'deleted'> = {
+export const metricRow: DocumentKind<Metric | 'deleted'> = {
   path: '/sys/signals/',
   nameField: 'name',
   change: 'policy',
   level: features.signals,
-  check: (level) => (predates(level, 'signalUnits') ? signalWithoutUnits : signal),
+  check: (level) => (predates(level, 'signalUnits') ? metricWithoutReplicas : metric),
   mayDelete: true,
   mayFollow: (after, _name, input) =>
     after === 'deleted' ? null : checkPosters(after, input.after),
@@ -116,8 +116,8 @@ export const signalRow: DocumentKind<Signal | 'deleted'> = {
   },
 }
 
-/** Posting a signal can trigger rollbacks, so only registered services may do it. */
-function checkPosters({ name, sources }: Signal, after: Governed): Refusal | null {
+/** Posting a metric can trigger rollbacks, so only registered services may do it. */
+function checkPosters({ name, sources }: Metric, after: Governed): Refusal | null {
   for (const { id: source, posters = [] } of sources) {
     const other = posters.find((poster) => after.person(poster)?.kind !== 'service')
     if (other === undefined) continue
@@ -127,10 +127,10 @@ function checkPosters({ name, sources }: Signal, after: Governed): Refusal | nul
 }
 
 /**
- * Checks that the new signal detects at least as much. Sources must stay the same: an added one could block a rollback by
+ * Checks that the new metric detects at least as much. Sources must stay the same: an added one could block a rollback by
  * always reporting good values, and a removed poster may be the only honest one. `unit` is only a label.
  */
-export function isAsWatchful(before: Signal, after: Signal): boolean {
+export function isAsWatchful(before: Metric, after: Metric): boolean {
   return (
     (after.direction === before.direction || after.direction === 'either') &&
     !(before.critical === 'yes' && after.critical === 'no') &&
@@ -141,7 +141,7 @@ export function isAsWatchful(before: Signal, after: Signal): boolean {
 }
 
 /** Adding or removing a threshold changes what counts as bad, so neither is provably as strict. */
-function isThresholdAsLow(before: Signal, after: Signal): boolean {
+function isThresholdAsLow(before: Metric, after: Metric): boolean {
   const [old, now] = [before.threshold, after.threshold]
   if (old === undefined || now === undefined) return old === now
   const isAsLow = before.direction === 'down' ? now.milli >= old.milli : now.milli <= old.milli
@@ -149,7 +149,7 @@ function isThresholdAsLow(before: Signal, after: Signal): boolean {
 }
 
 /** The order of sources and posters is irrelevant. */
-function sourcesText(sources: Signal['sources']): string {
+function sourcesText(sources: Metric['sources']): string {
   const sorted = sources
     .map((one) => (one.posters ? { ...one, posters: one.posters.toSorted(compareCodeUnits) } : one))
     .sort((a, b) => compareCodeUnits(a.id, b.id))

@@ -22,7 +22,7 @@ import {
   setOfStrings,
   text,
   uniqueListOf,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import type { Governed } from '../governed.js'
 import { isLayoutPath } from '../layout-path.js'
@@ -40,19 +40,19 @@ import type {
   StandingApproval,
 } from './types.js'
 
-const ordinaryPath: Check = (value, at) =>
+const ordinaryPath: FormCheck = (value, at) =>
   path(value, at) ??
   (isSystemPath(value as Path) || isLayoutPath(value as Path) || listOfPart(value as Path)
     ? invalid(at, 'must not be under /sys/, a layout or a secret')
     : null)
 
-const settingPath: Check = (value, at) =>
+const settingPath: FormCheck = (value, at) =>
   ordinaryPath(value, at) ??
   ((value as Path).startsWith(deploymentsPrefix)
     ? invalid(at, 'must not be under /deployments/, where every artifact needs an approval')
     : null)
 
-const plainValue: Check = (value, at) =>
+const plainValue: FormCheck = (value, at) =>
   refersToSecret(value) ? invalid(at, 'must not hold a secret') : null
 
 /** Reports whether readers would open a secret for this value, or for one of its members. */
@@ -70,7 +70,7 @@ const listed = object<ListedValues>({
   ),
 })
 
-const bound: Check = (value, at) =>
+const bound: FormCheck = (value, at) =>
   typeof value === 'number' ? null : invalid(at, 'must be a number')
 
 const range = object<NumberRange>(
@@ -93,7 +93,7 @@ const allowed = choose(
   'must have values, or min and max',
 )
 
-const percent: Check = (value, at) =>
+const percent: FormCheck = (value, at) =>
   typeof value === 'number' && value >= 0 && value <= 100
     ? null
     : invalid(at, 'must be a number from 0 to 100')
@@ -118,7 +118,7 @@ const form = object<ArtifactForm>({
 const names = setOfStrings(id, { max: limits.namesMax })
 const count = { min: 1, max: limits.standingPathsMax }
 
-const standingWith = (item: Check): Check =>
+const standingWith = (item: FormCheck): FormCheck =>
   object<StandingApproval>(
     {
       people: required(names),

@@ -133,13 +133,13 @@ export interface RulePromotion {
   readonly except?: readonly Glob[]
 }
 
-/** Whose reports of units count for a change, and how many of them must be good (feature level 13). */
+/** Whose reports of replicas count for a change, and how many of them must be good (feature level 13). */
 export interface RuleReports {
   /** The groups whose members may report. */
   readonly from: readonly Id[]
-  /** The groups whose members may sign for the units of others, as edges and nodes do. */
+  /** The groups whose members may sign for the replicas of others, as edges and nodes do. */
   readonly relays?: readonly Id[]
-  /** The percentage of a reporter's units that must have applied the change. Default 90. */
+  /** The percentage of a reporter's replicas that must have applied the change. Default 90. */
   readonly applied?: number
 }
 
@@ -270,28 +270,28 @@ export interface Service {
   readonly recipient?: string
 }
 
-/** One source of a signal's value. Each node reads it independently. */
-export interface SignalSource {
+/** One source of a metric's value. Each node reads it independently. */
+export interface MetricSource {
   readonly id: Id
   readonly kind: 'prometheus' | 'push' | 'otlp'
   /** A PromQL query, or a metric selector for `otlp`. */
   readonly query?: string
   /** The only services that may post samples. */
   readonly posters?: readonly Id[]
-  /** Set if samples are kept separately for each unit (feature level 7). */
-  readonly units?: SourceUnits
+  /** Set if samples are kept separately for each replica (feature level 7). */
+  readonly units?: SourceReplicas
 }
 
-/** A unit is one process or host. It has the same name here as when it reads the configuration. */
-export interface SourceUnits {
-  /** How the units' values are combined into one. */
+/** A replica is one process or host. It has the same name here as when it reads the configuration. */
+export interface SourceReplicas {
+  /** How the replicas' values are combined into one. */
   readonly total: 'sum' | 'mean' | 'max' | 'min'
-  /** The label or attribute that names the unit. Posted samples name their unit themselves. */
+  /** The label or attribute that names the replica. Posted samples name their replica themselves. */
   readonly by?: string
 }
 
 /** A metric that can be watched during a change's bake time. */
-export interface Signal {
+export interface Metric {
   readonly name: Id
   readonly unit: string
   /** The direction in which a shift is bad. */
@@ -299,8 +299,8 @@ export interface Signal {
   /** With `yes`, missing data counts as a failure. */
   readonly critical: 'yes' | 'no'
   readonly interval: Duration
-  readonly sources: readonly SignalSource[]
-  /** Fires if at least `of` of the last `samples` values are beyond `milli` thousandths of the unit. */
+  readonly sources: readonly MetricSource[]
+  /** Fires if at least `of` of the last `samples` values are beyond `milli` thousandths of the replica. */
   readonly threshold?: { readonly milli: number; readonly of: number; readonly samples: number }
 }
 

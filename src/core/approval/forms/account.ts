@@ -1,6 +1,6 @@
 /** A person's account in another system, such as `github:bob`. */
 import { limits } from '../limits.js'
-import { every, invalid, isId, type Check } from './shape.js'
+import { every, invalid, isId, type FormCheck } from './shape.js'
 
 /** Lower-case ASCII only, so that an account has one spelling and cannot look like another. */
 export function isAccount(text: string): boolean {
@@ -14,7 +14,7 @@ function isVisibleAndNotUpper(c: number): boolean {
   return c > 0x20 && c < 0x7f && (c < 0x41 || c > 0x5a)
 }
 
-export const account: Check = (value, at) =>
+export const account: FormCheck = (value, at) =>
   typeof value === 'string' && isAccount(value)
     ? null
     : invalid(

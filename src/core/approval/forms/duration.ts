@@ -1,7 +1,7 @@
 /** Durations are stored as written (`8h30m`) and parsed here into milliseconds. */
 import { limits } from '../limits.js'
 import type { Duration, Ms } from '../types.js'
-import { invalid, isDigit, type Check } from './shape.js'
+import { invalid, isDigit, type FormCheck } from './shape.js'
 
 const units = [
   { letter: 'd', ms: 86_400_000 },
@@ -55,7 +55,7 @@ export function later(at: Ms, ms: Ms): Ms {
   return Math.min(at + ms, Number.MAX_SAFE_INTEGER)
 }
 
-export const duration: Check = (value, at) =>
+export const duration: FormCheck = (value, at) =>
   typeof value === 'string' && parseDuration(value) !== null
     ? null
     : invalid(at, 'must be a duration such as 15m, 72h or 8h30m')

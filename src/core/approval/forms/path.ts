@@ -4,7 +4,7 @@
 import { caches } from '../../../base/caches.js'
 import { limits } from '../limits.js'
 import type { Glob, Path } from '../types.js'
-import { invalid, type Check } from './shape.js'
+import { invalid, type FormCheck } from './shape.js'
 
 /** Up to 512 bytes and 32 segments, each `/` and 1 to 128 of `[A-Za-z0-9._~-]`, but not `.` or `..`. */
 export function isPath(text: string): text is Path {
@@ -16,7 +16,7 @@ const segmentForm = `(?!\\.\\.?(?:/|$))[A-Za-z0-9._~-]{1,${limits.pathSegmentByt
 const pathForm = new RegExp(`^(?:/${segmentForm}){1,${limits.pathSegmentsMax}}$`)
 const oneSegmentForm = new RegExp(`^${segmentForm}$`)
 
-export const path: Check = (value, at) =>
+export const path: FormCheck = (value, at) =>
   typeof value === 'string' && isPath(value)
     ? null
     : invalid(at, 'must be a path such as /prod/payments/timeout_ms')
@@ -85,7 +85,7 @@ function isRun(run: string): boolean {
   return run === '' || isSegment(`${run}a`)
 }
 
-export const glob: Check = (value, at) =>
+export const glob: FormCheck = (value, at) =>
   typeof value === 'string' && parseGlob(value) !== null
     ? null
     : invalid(at, 'must be a glob such as /prod/** or /prod/*/limits')

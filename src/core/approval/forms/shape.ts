@@ -9,15 +9,15 @@ import { fromBase64 } from '../../signing/base64.js'
 import { compareCodeUnits, isWellFormed, type Json, type JsonObject } from '../../signing/json.js'
 import { limits } from '../limits.js'
 
-export type Check = (value: Json, at: string) => Refusal | null
+export type FormCheck = (value: Json, at: string) => Refusal | null
 
 /** A check within another one. The step is `.name` for a field, `[]` for an element, and empty for the same value. */
-type Part = readonly [step: string, check: Check]
+type Part = readonly [step: string, check: FormCheck]
 
-const parts = new WeakMap<Check, readonly Part[]>()
+const parts = new WeakMap<FormCheck, readonly Part[]>()
 
 /** Records what a check is made of, for {@link listLeafFields}. */
-export function recordParts(inner: readonly Part[], check: Check): Check {
+export function recordParts(inner: readonly Part[], check: FormCheck): FormCheck {
   parts.set(check, inner)
   return check
 }
@@ -27,15 +27,15 @@ export function recordParts(inner: readonly Part[], check: Check): Check {
  * field is shown to the signer.
  */
 export function listLeafFields(
-  check: Check,
+  check: FormCheck,
   at = '',
-): readonly (readonly [field: string, check: Check])[] {
+): readonly (readonly [field: string, check: FormCheck])[] {
   const inner = parts.get(check)
   return inner?.flatMap(([step, part]) => listLeafFields(part, at + step)) ?? [[at, check]]
 }
 
 interface Field {
-  readonly check: Check
+  readonly check: FormCheck
   readonly presence: 'required' | 'optional'
 }
 export interface RequiredField extends Field {
@@ -50,14 +50,14 @@ export type FieldsOf<T> = {
   readonly [K in keyof T]-?: object extends Pick<T, K> ? OptionalField : RequiredField
 }
 
-export const required = (check: Check): RequiredField => ({ check, presence: 'required' })
-export const optional = (check: Check): OptionalField => ({ check, presence: 'optional' })
+export const required = (check: FormCheck): RequiredField => ({ check, presence: 'required' })
+export const optional = (check: FormCheck): OptionalField => ({ check, presence: 'optional' })
 
 /** Exactly the given fields; an unknown one is refused by name. */
 export function object<T>(
   fields: FieldsOf<T>,
   also?: (value: T, at: string) => Refusal | null,
-): Check {
+): FormCheck {
   const byName = new Map<string, Field>(Object.entries(fields))
   const inOrder = [...byName].map(([name, { check, presence }]) => ({ name, check, presence }))
   const inner = inOrder.map(({ name, check }): Part => [`.${name}`, check])
@@ -85,7 +85,7 @@ interface CountBounds {
   readonly max: number
 }
 
-export function listOf(check: Check, { min = 0, max }: CountBounds): Check {
+export function listOf(check: FormCheck, { min = 0, max }: CountBounds): FormCheck {
   return recordParts([['[]', check]], (value, at) => {
     if (!isList(value)) return invalid(at, 'must be an array')
     if (value.length < min) return invalid(at, `must hold at least ${min}`)
@@ -108,7 +108,7 @@ export function by(field: string): KeyOf {
   return (element) => (element as JsonObject)[field] as string
 }
 
-export function uniqueListOf(check: Check, keyOf: KeyOf, bounds: CountBounds): Check {
+export function uniqueListOf(check: FormCheck, keyOf: KeyOf, bounds: CountBounds): FormCheck {
   const list = listOf(check, bounds)
   return recordParts([['', list]], (value, at) => {
     const fault = list(value, at)
@@ -124,7 +124,7 @@ export function uniqueListOf(check: Check, keyOf: KeyOf, bounds: CountBounds): C
 }
 
 /** A set, encoded as an array sorted by key in code-unit order, without duplicates. Fails with NON_CANONICAL. */
-export function setOf(check: Check, keyOf: KeyOf, bounds: CountBounds): Check {
+export function setOf(check: FormCheck, keyOf: KeyOf, bounds: CountBounds): FormCheck {
   const list = listOf(check, bounds)
   return recordParts([['', list]], (value, at) => {
     const fault = list(value, at)
@@ -140,17 +140,17 @@ export function setOf(check: Check, keyOf: KeyOf, bounds: CountBounds): Check {
   })
 }
 
-export const setOfStrings = (check: Check, bounds: CountBounds): Check =>
+export const setOfStrings = (check: FormCheck, bounds: CountBounds): FormCheck =>
   setOf(check, itself, bounds)
 
-export function oneOf(...words: readonly string[]): Check {
+export function oneOf(...words: readonly string[]): FormCheck {
   return (value, at) =>
     typeof value === 'string' && words.includes(value)
       ? null
       : invalid(at, formText.notOneOf({ list: words.join(', ') }))
 }
 
-export function integer({ min = 0, max = Number.MAX_SAFE_INTEGER } = {}): Check {
+export function integer({ min = 0, max = Number.MAX_SAFE_INTEGER } = {}): FormCheck {
   return (value, at) =>
     Number.isSafeInteger(value) && (value as number) >= min && (value as number) <= max
       ? null
@@ -159,11 +159,11 @@ export function integer({ min = 0, max = Number.MAX_SAFE_INTEGER } = {}): Check 
 
 /** A union of shapes. `pick` selects one by its discriminating field. */
 export function choose<Name extends string>(
-  forms: Readonly<Record<Name, Check>>,
+  forms: Readonly<Record<Name, FormCheck>>,
   pick: (value: JsonObject) => NoInfer<Name> | null,
   hint: string,
-): Check {
-  const inner = Object.values<Check>(forms).map((form): Part => ['', form])
+): FormCheck {
+  const inner = Object.values<FormCheck>(forms).map((form): Part => ['', form])
   return recordParts(inner, (value, at) => {
     const name = isObject(value) ? pick(value) : null
     return name === null ? invalid(at, hint) : forms[name](value, at)
@@ -188,13 +188,13 @@ export function isId(text: string): boolean {
   return every(text, (c) => isLower(c) || isDigit(c) || c === hyphen)
 }
 
-export const id: Check = (value, at) =>
+export const id: FormCheck = (value, at) =>
   typeof value === 'string' && isId(value)
     ? null
     : invalid(at, `must be an id: a-z, 0-9 and -, at most ${limits.idLengthMax}, not - first`)
 
 /** The longest DNS name has 253 characters. */
-export const clusterName: Check = (value, at) =>
+export const clusterName: FormCheck = (value, at) =>
   typeof value === 'string' && value.length <= 253 && value.split('.').every(isId)
     ? null
     : invalid(at, 'must be an id or a DNS name in lower case')
@@ -206,26 +206,26 @@ export function isHex(text: string, bytes: number): boolean {
   return text.length === 2 * bytes && !/[^0-9a-f]/.test(text)
 }
 
-function hexOf(bytes: number): Check {
+function hexOf(bytes: number): FormCheck {
   return (value, at) =>
     typeof value === 'string' && isHex(value, bytes)
       ? null
       : invalid(at, `must be ${bytes} bytes in lower-case hex`)
 }
 
-export const hex32OrNone: Check = (value, at) =>
+export const hex32OrNone: FormCheck = (value, at) =>
   value === 'none' || (typeof value === 'string' && isHex(value, 32))
     ? null
     : invalid(at, 'must be 32 bytes in lower-case hex, or "none"')
 
 /** Strict base64 (RFC 4648 section 4, with padding). */
-export const base64: Check = (value, at) =>
+export const base64: FormCheck = (value, at) =>
   typeof value === 'string' && fromBase64(value) !== null
     ? null
     : invalid(at, 'must be strict base64 with padding')
 
 /** Well-formed Unicode of at most `bytesMax` UTF-8 bytes. */
-export function text(bytesMax: number, { min = 0 } = {}): Check {
+export function text(bytesMax: number, { min = 0 } = {}): FormCheck {
   return (value, at) => {
     if (typeof value !== 'string' || !isWellFormed(value)) return invalid(at, 'must be text')
     const bytes = Buffer.byteLength(value)
@@ -235,14 +235,14 @@ export function text(bytesMax: number, { min = 0 } = {}): Check {
 }
 
 /** Text counted in code points, as JSON Schema's maxLength counts. */
-export function note(charactersMax: number): Check {
+export function note(charactersMax: number): FormCheck {
   return (value, at) =>
     typeof value === 'string' && isWellFormed(value) && Array.from(value).length <= charactersMax
       ? null
       : invalid(at, `must be text of at most ${charactersMax} characters`)
 }
 
-export const anyJson: Check = (_value: Json) => null
+export const anyJson: FormCheck = (_value: Json) => null
 
 const hyphen = 0x2d
 
@@ -259,8 +259,8 @@ export function every(text: string, holds: (charCode: number) => boolean): boole
   return true
 }
 
-export const flag: Check = (value, at) =>
+export const flag: FormCheck = (value, at) =>
   typeof value === 'boolean' ? null : invalid(at, 'must be true or false')
 
-export const onlyTrue: Check = (value, field) =>
+export const onlyTrue: FormCheck = (value, field) =>
   value === true ? null : invalid(field, 'must be true')

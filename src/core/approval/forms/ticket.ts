@@ -1,6 +1,6 @@
 /** The URL of a ticket, and the prefixes of such URLs in a rule. */
 import { limits } from '../limits.js'
-import { invalid, type Check } from './shape.js'
+import { invalid, type FormCheck } from './shape.js'
 
 /**
  * A host in lower case without a user name, which could pose as another host, and then the characters of RFC 3986. It
@@ -23,7 +23,8 @@ export function isTicket(text: unknown): text is string {
 
 export const ticketFormText = `must be an https URL of at most ${limits.ticketBytesMax} characters: percent-encoded, with its host in lower case, and without a user name or ".."`
 
-export const ticket: Check = (value, at) => (isTicket(value) ? null : invalid(at, ticketFormText))
+export const ticket: FormCheck = (value, at) =>
+  isTicket(value) ? null : invalid(at, ticketFormText)
 
 /** Host and port must be equal, so that a prefix that ends with its host does not allow a longer host. */
 export function isTicketUnder(url: string, prefix: string): boolean {

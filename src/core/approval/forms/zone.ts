@@ -4,7 +4,7 @@
  */
 import type { Zone } from '../documents/types.js'
 import type { Ms } from '../types.js'
-import { invalid, object, required, type Check } from './shape.js'
+import { invalid, object, required, type FormCheck } from './shape.js'
 
 const minuteMs = 60_000
 const dayMs = 86_400_000
@@ -18,7 +18,7 @@ export const offsetForm = /^([+-])(0[0-9]|1[0-4]):([0-5][0-9])$/
 export const clockChangeForm =
   /^(mon|tue|wed|thu|fri|sat|sun)>=(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):([0-5][0-9])Z$/
 
-function like(form: RegExp, example: string): Check {
+function like(form: RegExp, example: string): FormCheck {
   return (value, at) =>
     typeof value === 'string' && form.test(value) ? null : invalid(at, `must be like ${example}`)
 }

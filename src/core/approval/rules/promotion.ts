@@ -79,7 +79,7 @@ export interface SourceTerms {
   /** How long these rules want them to stand. */
   readonly timesMs: readonly Ms[]
   readonly reports: ReportTerms
-  /** True if the rules of `paths` themselves ask for reports. Time without a unit then does not count. */
+  /** True if the rules of `paths` themselves ask for reports. Time without a replica then does not count. */
   readonly needsUnit: boolean
 }
 

@@ -2,7 +2,7 @@
 import { maxOf, minOf } from '../../../base/lists.js'
 import { durationMs } from '../forms/duration.js'
 import { sortedIds } from '../governed.js'
-import { unitReportsTrigger } from '../stages.js'
+import { replicaReportsTrigger } from '../stages.js'
 import type { EffectiveRule, Genesis, Line } from '../documents/types.js'
 import type { Duration, Id, Ms, ProposeBody, Path } from '../types.js'
 import type { Effect } from './effect.js'
@@ -31,13 +31,13 @@ export interface Terms {
   readonly overlap?: 'allow'
 }
 
-/** Whose reports of units count for a change, and how many of them must be good. */
+/** Whose reports of replicas count for a change, and how many of them must be good. */
 export interface ReportTerms {
   /** The groups of each rule. A reporter must be in one group of each list. */
   readonly from: readonly (readonly Id[])[]
   /** The same for relays. Absent if a rule names none. */
   readonly relays?: readonly (readonly Id[])[]
-  /** A percentage of a reporter's units: the highest that a rule asks for. */
+  /** A percentage of a reporter's replicas: the highest that a rule asks for. */
   readonly applied: number
 }
 
@@ -173,7 +173,7 @@ export function decideGrantTerms(
     rule.rollback?.plan === 'inverse' ? [{ policy, rule: rule.id, lines: rule.rollback.by }] : [],
   )
   const named = sortedIds(
-    new Set([...watch, ...triggers, ...(reports ? [unitReportsTrigger] : [])]),
+    new Set([...watch, ...triggers, ...(reports ? [replicaReportsTrigger] : [])]),
   )
   return { kind: 'granted', terms: { plan, forMs, by, triggers: named } }
 }

@@ -3,17 +3,17 @@ import { refusal, type Refusal } from '../../../base/errors.js'
 import { isObject } from '../../../base/unknown-json.js'
 import { fieldText } from '../../../base/refusals/approval-texts.js'
 import type { Json, JsonObject } from '../../signing/json.js'
-import { invalid, within, type Check } from '../forms/shape.js'
+import { invalid, within, type FormCheck } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { ValueSchema } from '../documents/types.js'
 import { basicForms } from './keywords.js'
 
-const reference: Check = (value, at) =>
+const reference: FormCheck = (value, at) =>
   typeof value === 'string' && referredName(value) !== null
     ? null
     : invalid(at, 'must be #/$defs/<name>: only schemas of this document can be meant')
 
-const formOf = new Map<string, Check>(Object.entries({ ...basicForms, $ref: reference }))
+const formOf = new Map<string, FormCheck>(Object.entries({ ...basicForms, $ref: reference }))
 
 const noExpressions = fieldText.unsupported({ text: 'use enum, const, minLength and maxLength' })
 

@@ -10,7 +10,7 @@ import type { Work } from './work.js'
 /** Errors of one file that are looked for. */
 export const fileFaultsMax = 200
 
-export interface FileReport {
+export interface SchemaFileReport {
   readonly tree: Json
   readonly faults: readonly SchemaFault[]
   readonly deprecated: () => SchemaReport['deprecated']
@@ -21,7 +21,7 @@ export function* validateFile(
   schema: ValueSchema,
   file: StoredFile,
   work: Work,
-): Steps<FileReport | undefined> {
+): Steps<SchemaFileReport | undefined> {
   const defaults = defaultsOf(schema)
   const built = yield* buildTree(file, defaults !== undefined, work)
   if (built.tree === undefined) return undefined
@@ -38,8 +38,8 @@ export function* validateFile(
 
 /** Returns the errors that a change brings, so that a file which fails already can be repaired bit by bit. */
 export function findNewFaults(
-  before: FileReport | undefined,
-  after: FileReport,
+  before: SchemaFileReport | undefined,
+  after: SchemaFileReport,
 ): readonly SchemaFault[] {
   if (before === undefined) return after.faults
   // The list is cut, so an error that a repair uncovers would seem new.

@@ -5,7 +5,7 @@ import { measureDepth, valueDepthMax } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
 import { featureLevelMax, predates } from '../bodies/features.js'
 import { glob, parsedGlobs } from '../forms/path.js'
-import { invalid, itself, object, required, uniqueListOf, type Check } from '../forms/shape.js'
+import { invalid, itself, object, required, uniqueListOf, type FormCheck } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { SchemaDocument } from '../documents/types.js'
 import type { Glob } from '../types.js'
@@ -23,7 +23,7 @@ export function findSchemaFaults(
   return outlineSchema(schema).faults.map(({ place, why }) => invalid(at + place, why))
 }
 
-const bindingGlob: Check = (value, at) =>
+const bindingGlob: FormCheck = (value, at) =>
   glob(value, at) ?? (isOnlySystem(value as Glob) ? invalid(at, fieldText.schemaUnderSys) : null)
 
 function isOnlySystem(text: Glob): boolean {
@@ -31,10 +31,10 @@ function isOnlySystem(text: Glob): boolean {
   return first?.kind === 'literal' && first.text === 'sys'
 }
 
-export const schemaDocumentAt = (level: number): Check =>
+export const schemaDocumentAt = (level: number): FormCheck =>
   object<SchemaDocument>({
     paths: required(uniqueListOf(bindingGlob, itself, { min: 1, max: limits.globsPerRuleMax })),
     schema: required((schema, at) => findSchemaFaults(schema, at, level)[0] ?? null),
   })
 
-export const schemaDocument: Check = schemaDocumentAt(featureLevelMax)
+export const schemaDocument: FormCheck = schemaDocumentAt(featureLevelMax)

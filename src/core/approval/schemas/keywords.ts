@@ -12,7 +12,7 @@ import {
   text,
   uniqueListOf,
   within,
-  type Check,
+  type FormCheck,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { ValueSchema } from '../documents/types.js'
@@ -25,34 +25,34 @@ const note = text(limits.bodyBytesMax)
 const count = integer()
 const typeName = oneOf('array', 'boolean', 'integer', 'null', 'number', 'object', 'string')
 
-const number: Check = (value, at) =>
+const number: FormCheck = (value, at) =>
   typeof value === 'number' ? null : invalid(at, 'must be a number')
 
-const flag: Check = (value, at) =>
+const flag: FormCheck = (value, at) =>
   typeof value === 'boolean' ? null : invalid(at, 'must be true or false')
 
-const list: Check = (value, at) => (isList(value) ? null : invalid(at, 'must be an array'))
+const list: FormCheck = (value, at) => (isList(value) ? null : invalid(at, 'must be an array'))
 
-const choices: Check = (value, at) =>
+const choices: FormCheck = (value, at) =>
   isList(value) && value.length > 0 ? null : invalid(at, 'must be an array with at least one value')
 
-const types: Check = (value, at) =>
+const types: FormCheck = (value, at) =>
   (isList(value) ? uniqueListOf(typeName, itself, { min: 1, max: 7 }) : typeName)(value, at)
 
-const memberName: Check = (value, at) =>
+const memberName: FormCheck = (value, at) =>
   typeof value === 'string' && isWellFormed(value)
     ? null
     : invalid(at, 'must be the name of a member')
 
-const schema: Check = (value, at) =>
+const schema: FormCheck = (value, at) =>
   typeof value === 'boolean' || isObject(value)
     ? null
     : invalid(at, 'must be a schema: an object, true or false')
 
-const schemas: Check = (value, at) =>
+const schemas: FormCheck = (value, at) =>
   isList(value) && value.length > 0 ? null : invalid(at, 'must be an array of at least one schema')
 
-const namedSchemas: Check = (value, at) =>
+const namedSchemas: FormCheck = (value, at) =>
   isObject(value) ? null : invalid(at, 'must be an object of schemas by name')
 
 const names = uniqueListOf(memberName, itself, { max: limits.schemaNamesMax })
@@ -97,10 +97,10 @@ export const basicForms = {
   else: schema,
 }
 
-const anyText: Check = (value, at) =>
+const anyText: FormCheck = (value, at) =>
   typeof value === 'string' ? null : invalid(at, 'must be text')
 
-const pattern: Check = (value, at) => {
+const pattern: FormCheck = (value, at) => {
   if (typeof value !== 'string') return anyText(value, at)
   const parsed = parsePattern(value)
   return parsed.kind === 'ok' ? null : invalid(at, parsed.why)
@@ -109,10 +109,12 @@ const pattern: Check = (value, at) => {
 const nameList = listOf(memberName, { max: limits.schemaNamesMax })
 
 /** Draft 4 writes `exclusiveMinimum: true` beside `minimum`. */
-const bound: Check = (value, at) => (typeof value === 'boolean' ? null : number(value, at))
+const bound: FormCheck = (value, at) => (typeof value === 'boolean' ? null : number(value, at))
 
 /** An object whose members all pass `check`. */
-function byName(check: (name: string, value: Json, at: string) => ReturnType<Check>): Check {
+function byName(
+  check: (name: string, value: Json, at: string) => ReturnType<FormCheck>,
+): FormCheck {
   return (value, at) => {
     if (!isObject(value)) return invalid(at, 'must be an object')
     for (const [name, member] of Object.entries<Json>(value)) {
@@ -124,7 +126,7 @@ function byName(check: (name: string, value: Json, at: string) => ReturnType<Che
 }
 
 /** The keywords from feature level 12 on. They accept all that {@link basicForms} do. */
-const forms: { readonly [K in keyof Required<SchemaKeywords>]: Check } = {
+const forms: { readonly [K in keyof Required<SchemaKeywords>]: FormCheck } = {
   ...basicForms,
   $comment: anyJson,
   description: anyJson,
@@ -161,7 +163,7 @@ const forms: { readonly [K in keyof Required<SchemaKeywords>]: Check } = {
   dependencies: byName((_, value, at) => (isList(value) ? nameList(value, at) : null)),
 }
 
-export const formOfKeyword: ReadonlyMap<string, Check> = new Map(Object.entries(forms))
+export const formOfKeyword: ReadonlyMap<string, FormCheck> = new Map(Object.entries(forms))
 
 /** The keywords whose schemas apply to the value itself, not to its parts. */
 // prettier-ignore

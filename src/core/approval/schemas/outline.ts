@@ -19,10 +19,10 @@ import {
 import { meantKeyword } from './unknown-keyword.js'
 import { namesInPointer, resolveAddress, splitFragment } from './uri-reference.js'
 
-export interface Outline {
+export interface SchemaOutline {
   readonly faults: readonly Fault[]
   /** Every schema of the document that is an object. */
-  readonly parts: ReadonlyMap<SchemaKeywords, Part>
+  readonly parts: ReadonlyMap<SchemaKeywords, OutlinePart>
   /** The addresses of other documents that references name. Each is a fault too. */
   readonly missing: ReadonlySet<string>
 }
@@ -33,7 +33,7 @@ interface Fault {
   readonly why: string
 }
 
-export interface Part {
+export interface OutlinePart {
   readonly place: string
   readonly resource: Resource
   readonly draft: Draft | undefined
@@ -60,10 +60,10 @@ interface Resource {
 /** A name that is given twice is an error only where a reference uses it. */
 type Named<T> = Map<string, T | 'ambiguous'>
 
-const outlines = caches.byObject<JsonObject, Outline>()
+const outlines = caches.byObject<JsonObject, SchemaOutline>()
 
 /** The caller bounds the nesting of `schema`. */
-export function outlineSchema(schema: Json): Outline {
+export function outlineSchema(schema: Json): SchemaOutline {
   if (!isObject(schema)) return new Reader().read(schema)
   return outlines.of(schema, () => new Reader().read(schema))
 }
@@ -89,11 +89,11 @@ class Reader {
   #isSound = true
   /** The objects that pointers have led to or through. */
   readonly #followed = new Set<Json | undefined>()
-  readonly #parts = new Map<JsonObject, Part>()
+  readonly #parts = new Map<JsonObject, OutlinePart>()
   readonly #missing = new Set<string>()
   readonly #resources: Named<Resource> = new Map()
 
-  read(root: Json): Outline {
+  read(root: Json): SchemaOutline {
     this.#visit(root, '', undefined, true)
     // A reference into an unknown keyword adds parts, which this loop then reaches too.
     if (this.#isSound) for (const [schema, part] of this.#parts) this.#link(schema, part)
@@ -104,7 +104,7 @@ class Reader {
   }
 
   /** `hasNames` is false inside an unknown keyword, where `$id` and anchors mean nothing. */
-  #visit(schema: Json, place: string, above: Part | undefined, hasNames: boolean): void {
+  #visit(schema: Json, place: string, above: OutlinePart | undefined, hasNames: boolean): void {
     if (typeof schema === 'boolean') return
     if (!isObject(schema)) return this.#fail(place, 'must be a schema: an object, true or false')
     if (this.#parts.has(schema)) return
@@ -113,7 +113,7 @@ class Reader {
       above === undefined || hasNames
         ? this.#register(schema, place, above?.resource, draft)
         : above.resource
-    const part: Part = { place, resource, draft, links: [], inPlace: [] }
+    const part: OutlinePart = { place, resource, draft, links: [], inPlace: [] }
     this.#parts.set(schema, part)
     for (const [keyword, value] of Object.entries<Json>(schema)) {
       if (!this.#hasForm(keyword, value, place)) continue
@@ -177,7 +177,7 @@ class Reader {
     return resource
   }
 
-  #link(schema: JsonObject, part: Part): void {
+  #link(schema: JsonObject, part: OutlinePart): void {
     for (const keyword of referenceKeywords) {
       const reference = schema[keyword]
       if (typeof reference !== 'string') continue
@@ -218,7 +218,7 @@ class Reader {
     const names = namesInPointer(pointer)
     if (names === undefined) return undefined
     let found: Json = root
-    let above = this.#parts.get(root) as Part
+    let above = this.#parts.get(root) as OutlinePart
     let { place } = above
     for (const step of names) {
       if (typeof found !== 'object' || found === null || !Object.hasOwn(found, step))
@@ -236,7 +236,7 @@ class Reader {
 
   /** Recursion must descend into the value. Schemas that apply each other to the same value would never end. */
   #checkLoops(): void {
-    const heights = new Map<Part, number>()
+    const heights = new Map<OutlinePart, number>()
     const heightOf = (schema: Json, left: number): number => {
       const part = isObject(schema) ? this.#parts.get(schema) : undefined
       if (part === undefined) return 1

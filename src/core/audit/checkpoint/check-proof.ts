@@ -36,8 +36,8 @@ import {
 import { displayName, isQuorum, type TrustPolicy } from './trust-policy.js'
 
 export interface ProofReport {
-  readonly verdict: Verdict
-  readonly findings: readonly Finding[]
+  readonly verdict: ProofVerdict
+  readonly findings: readonly ProofFinding[]
   readonly cosignatures: readonly SeenCosignature[]
 }
 
@@ -52,7 +52,7 @@ export function checkProof(
   return { verdict: worstVerdict(findings), findings, cosignatures: checkpoint.cosignatures }
 }
 
-function checkLeaf(leafHash: Uint8Array | null): Finding {
+function checkLeaf(leafHash: Uint8Array | null): ProofFinding {
   return leafHash === null
     ? { step: 'leaf', verdict: 'undecided', found: 'no leaf was given' }
     : { step: 'leaf', verdict: 'valid', found: 'the leaf was given' }
@@ -61,8 +61,8 @@ function checkLeaf(leafHash: Uint8Array | null): Finding {
 function checkInclusion(
   { index, path, checkpoint }: ProofFile,
   leafHash: Uint8Array | null,
-): Finding {
-  const finding = (verdict: Verdict, found: string): Finding => ({
+): ProofFinding {
+  const finding = (verdict: ProofVerdict, found: string): ProofFinding => ({
     step: 'inclusion',
     verdict,
     found,
@@ -76,12 +76,12 @@ function checkInclusion(
     : finding('invalid', `the path does not lead from the leaf as ${place} to the root`)
 }
 
-export type Verdict = 'valid' | 'invalid' | 'undecided'
+export type ProofVerdict = 'valid' | 'invalid' | 'undecided'
 export type ProofStep = 'leaf' | 'log' | 'cosignatures' | 'inclusion' | 'state'
 
-export interface Finding<Step extends string = ProofStep> {
+export interface ProofFinding<Step extends string = ProofStep> {
   readonly step: Step
-  readonly verdict: Verdict
+  readonly verdict: ProofVerdict
   /** A description for people, written as a sentence fragment. */
   readonly found: string
   /** Set if a caller has advice for this cause. */
@@ -101,9 +101,9 @@ interface SignedCheckpoint {
 }
 
 export interface CheckpointReport {
-  readonly verdict: Verdict
+  readonly verdict: ProofVerdict
   /** The finding for the log's signature, then the one for the cosignatures. */
-  readonly findings: readonly Finding[]
+  readonly findings: readonly ProofFinding[]
   readonly cosignatures: readonly SeenCosignature[]
 }
 
@@ -114,15 +114,19 @@ export function checkCheckpoint(signed: SignedCheckpoint, policy: TrustPolicy): 
   return { verdict: worstVerdict(findings), findings, cosignatures: cosigned.cosignatures }
 }
 
-export function worstVerdict(findings: readonly Finding<string>[]): Verdict {
+export function worstVerdict(findings: readonly ProofFinding<string>[]): ProofVerdict {
   const verdicts = findings.map(({ verdict }) => verdict)
   if (verdicts.includes('invalid')) return 'invalid'
   return verdicts.includes('undecided') ? 'undecided' : 'valid'
 }
 
-function checkLog({ note, checkpoint }: SignedCheckpoint, policy: TrustPolicy): Finding {
+function checkLog({ note, checkpoint }: SignedCheckpoint, policy: TrustPolicy): ProofFinding {
   const { origin } = checkpoint
-  const finding = (verdict: Verdict, found: string): Finding => ({ step: 'log', verdict, found })
+  const finding = (verdict: ProofVerdict, found: string): ProofFinding => ({
+    step: 'log',
+    verdict,
+    found,
+  })
   // In tlog-policy, the name of a log's key is the log's origin.
   const keys = policy.logs.map(({ key }) => key).filter(({ name }) => name === origin)
   if (keys.length === 0) return finding('undecided', `the policy knows no log ${origin}`)
@@ -135,8 +139,8 @@ function checkLog({ note, checkpoint }: SignedCheckpoint, policy: TrustPolicy): 
 function checkCosignatures(
   note: Note,
   policy: TrustPolicy,
-): { readonly finding: Finding; readonly cosignatures: readonly SeenCosignature[] } {
-  const finding = (verdict: Verdict, found: string): Finding => ({
+): { readonly finding: ProofFinding; readonly cosignatures: readonly SeenCosignature[] } {
+  const finding = (verdict: ProofVerdict, found: string): ProofFinding => ({
     step: 'cosignatures',
     verdict,
     found,

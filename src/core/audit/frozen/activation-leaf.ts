@@ -12,7 +12,7 @@ import type { SignatureForms } from '../../signing/envelope.js'
 import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
 import { checkLeafFields } from '../leaf.js'
 
-export interface CountedApproval {
+export interface LeafApproval {
   readonly person: Id
   readonly keyId: Hex32
   readonly messageDigest: Hex32
@@ -31,7 +31,7 @@ export interface ActivationFacts {
   /** Log index and log time (the cluster's clock, in ms) of the activation. */
   readonly index: number
   readonly at: number
-  readonly counted: readonly CountedApproval[]
+  readonly counted: readonly LeafApproval[]
   readonly written: readonly { readonly path: Path; readonly modRevision: number }[]
   /** Digest of the cluster's membership after the change, if the change altered it. */
   readonly nodes?: Hex32

@@ -32,7 +32,7 @@ export interface ClusterDocuments {
   readonly epoch: JsonObject | null
 }
 
-export interface Cluster {
+export interface ReceiptCluster {
   readonly genesis: Genesis
   readonly clusterId: Hex32
   /** The origin of the cluster's current log. */
@@ -50,7 +50,7 @@ export interface Cluster {
 interface ClusterCheck {
   readonly finding: ReceiptFinding
   /** Null unless the finding is valid. */
-  readonly cluster: Cluster | null
+  readonly cluster: ReceiptCluster | null
 }
 
 const knownGenesis = caches.recent<Hex32, ReturnType<typeof decodeGenesis>>(1)

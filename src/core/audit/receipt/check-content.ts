@@ -21,7 +21,7 @@ import {
 } from '../frozen/activation-leaf.js'
 import { isObject } from '../../../base/unknown-json.js'
 
-export type WrittenContent =
+export type ReceiptContent =
   | { readonly kind: 'value'; readonly value: Json }
   | { readonly kind: 'sealed'; readonly ciphertext: string; readonly keyReference: string }
   | { readonly kind: 'deleted' }
@@ -29,7 +29,7 @@ export type WrittenContent =
 export interface WrittenValue {
   readonly path: Path
   readonly modRevision: number
-  readonly content: WrittenContent
+  readonly content: ReceiptContent
 }
 
 export interface ProvenContent {
@@ -100,7 +100,7 @@ export function decodeDetachedValues(
   return values
 }
 
-function writtenContent(op: Op, values: ReadonlyMap<Hex32, Json>): WrittenContent | null {
+function writtenContent(op: Op, values: ReadonlyMap<Hex32, Json>): ReceiptContent | null {
   if (op.action === 'delete') return { kind: 'deleted' }
   if ('sealed' in op) return { kind: 'sealed', ...op.sealed }
   const value = 'value' in op ? op.value : values.get(op.detached.digest)
@@ -113,7 +113,7 @@ function without(finding: ReceiptFinding): ContentCheck {
 
 /** A restored value in the state machine's stored form. */
 type RestoredContent =
-  | WrittenContent
+  | ReceiptContent
   | {
       readonly kind: 'detached'
       readonly digest: Hex32

@@ -12,7 +12,7 @@ import { caches, type Cache } from '../../../base/caches.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
 import { detachedDigest, messageDigest } from '../../signing/envelope.js'
 import { sha256OfText } from '../../signing/hash.js'
-import type { Cluster, Trust } from './check-cluster.js'
+import type { ReceiptCluster, Trust } from './check-cluster.js'
 import {
   decodeDetachedValues,
   grantedPaths,
@@ -21,7 +21,7 @@ import {
 } from './check-content.js'
 import { decodeRules } from './check-people.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
-import { proveApproved, proveRatified, type Proposal } from './lineage-quorum.js'
+import { proveApproved, proveRatified, type LineageProposal } from './lineage-quorum.js'
 import { isProvenStep, proveLoggedUse } from './lineage-standing.js'
 import {
   LineageState,
@@ -76,7 +76,7 @@ function refusesStanding(trust: Trust): boolean {
 export function checkLineage(
   receipt: Receipt,
   claims: Claims,
-  cluster: Cluster,
+  cluster: ReceiptCluster,
   trust: Trust,
 ): LineageCheck {
   const { standing: name } = claims.content.body
@@ -128,7 +128,7 @@ function summarizeStanding({
 function replayLineage(
   receipt: Receipt,
   claims: Claims,
-  cluster: Cluster,
+  cluster: ReceiptCluster,
 ): { readonly state: LineageState; readonly standing: SignedStanding | undefined } {
   const { lineage = emptyLineage } = receipt
   const { before, after, salts } = lineage
@@ -165,7 +165,7 @@ const digestOfSteps = caches.memoize((steps: readonly LineageStep[]) =>
   sha256OfText(JSON.stringify(steps.map(stepJson))),
 )
 
-function stateAfter(steps: readonly LineageStep[], cluster: Cluster): LineageState {
+function stateAfter(steps: readonly LineageStep[], cluster: ReceiptCluster): LineageState {
   const known = knownStates.of(cluster.genesis, () => caches.bounded(knownStatesMax))
   const state = known.of(digestOfSteps(steps), () => {
     const reached = LineageState.of(cluster.genesis)
@@ -179,7 +179,7 @@ function stateAfter(steps: readonly LineageStep[], cluster: Cluster): LineageSta
 function applySteps(
   state: LineageState,
   steps: readonly LineageStep[],
-  cluster: Cluster,
+  cluster: ReceiptCluster,
   earlier: number,
 ): void {
   const { genesis } = cluster
@@ -196,7 +196,7 @@ function applySteps(
 
 function applyChange(
   state: LineageState,
-  proposal: Proposal,
+  proposal: LineageProposal,
   step: ChangeStep,
   { genesis, isVerified }: { readonly genesis: Genesis; readonly isVerified: boolean },
 ): { readonly rules: readonly EffectiveRule[]; readonly standing: SignedStanding | undefined } {
@@ -220,7 +220,7 @@ function applyChange(
 }
 
 function openValues(
-  { ops, rollback }: Proposal['body'],
+  { ops, rollback }: LineageProposal['body'],
   { parts = [] }: ChangeStep,
 ): DetachedValues {
   const values = decodeDetachedValues([...ops, ...(rollback?.ops ?? [])], parts)
@@ -228,7 +228,7 @@ function openValues(
   return values
 }
 
-function expectProposal({ revision }: ChangeStep, cluster: Cluster): Proposal {
+function expectProposal({ revision }: ChangeStep, cluster: ReceiptCluster): LineageProposal {
   const decoded = decodeBody(revision, featureLevelMax)
   if (decoded.kind === 'refused') throw new Unproven(decoded.refusal.message)
   const { signed } = decoded
@@ -243,7 +243,10 @@ function expectProposal({ revision }: ChangeStep, cluster: Cluster): Proposal {
  * Rejects changes approved in a restore drill (a rehearsal on a copy). Their signatures are real, but their proposal
  * names a restore that this log has not been through.
  */
-function checkSignedEpoch({ asserts }: Proposal['body'], { restore, unnamed }: Cluster): void {
+function checkSignedEpoch(
+  { asserts }: LineageProposal['body'],
+  { restore, unnamed }: ReceiptCluster,
+): void {
   const signedIn = asserts?.find(({ path }) => path === epochPath)?.modRevision ?? 0
   if (unnamed === undefined ? signedIn > (restore?.index ?? 0) : isInDrill(signedIn)) {
     throw new Unproven('the change was signed in a restore drill, or after a later restore')
@@ -256,7 +259,7 @@ const freezesPrefix = '/sys/freezes/'
 /** Checks that every restored value was signed, so that nodes cannot invent values by claiming a rollback. */
 function proveRollbackValues(
   { written }: ProvenRollback,
-  { body }: Proposal,
+  { body }: LineageProposal,
   salts: Readonly<Record<string, string>>,
   state: LineageState,
 ): void {

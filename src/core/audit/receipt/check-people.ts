@@ -22,7 +22,7 @@ import {
 import type { Json, JsonObject } from '../../signing/json.js'
 import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
 import { decodePersonKey } from '../../signing/person-key.js'
-import type { ActivationFacts, CountedApproval } from '../frozen/activation-leaf.js'
+import type { ActivationFacts, LeafApproval } from '../frozen/activation-leaf.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import type { PastState } from './past-state.js'
 import type { Receipt } from './receipt.js'
@@ -160,7 +160,7 @@ export const decodeDecision = caches.memoize((envelope: Envelope) =>
 
 function decodeApproval(
   envelope: Envelope,
-  { person, keyId }: CountedApproval,
+  { person, keyId }: LeafApproval,
   body: ProposeBody,
 ): Parsed<DecisionBody> {
   const decoded = decodeDecision(envelope)

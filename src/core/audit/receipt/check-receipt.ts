@@ -15,7 +15,7 @@ import {
   checkProof,
   worstVerdict,
   type SeenCosignature,
-  type Verdict,
+  type ProofVerdict,
 } from '../checkpoint/check-proof.js'
 import type { TrustPolicy } from '../checkpoint/trust-policy.js'
 import { isIncluded } from '../merkle/verify.js'
@@ -34,7 +34,7 @@ import {
   asksForWitnesses,
   checkCluster,
   lacksOnlyWitnesses,
-  type Cluster,
+  type ReceiptCluster,
   type Trust,
 } from './check-cluster.js'
 import { checkLineage, type KeysFrom, type ProvenStanding } from './check-lineage.js'
@@ -42,7 +42,7 @@ import { checkPeople, decodeRules } from './check-people.js'
 import type { ReceiptFile } from './decode-receipt.js'
 import { detectorActionsIn, replacementOpsIn, type DetectorAction } from './detector-writes.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
-import { checkHandover, followPolicy, type Handover } from './follow-policy.js'
+import { checkHandover, followPolicy, type PolicyHandover } from './follow-policy.js'
 import { LastCheck } from './last-check.js'
 import { PastState, type EndTimes, type StageBegun, type UndoingChange } from './past-state.js'
 import { checkPromise, type PromisedPosition } from './promise.js'
@@ -93,7 +93,7 @@ export interface ProvenChange {
 }
 
 export interface ReceiptReport {
-  readonly verdict: Verdict
+  readonly verdict: ProofVerdict
   /** The findings in order. Steps that could not be checked are omitted. */
   readonly findings: readonly ReceiptFinding[]
   readonly cosignatures: readonly SeenCosignature[]
@@ -206,8 +206,8 @@ export function provenRollback(receipt: Receipt, trust: Trust): ProvenRollback |
 function checkRollbackIfAny(
   receipt: Receipt,
   content: ProvenContent | null,
-  { genesis }: Cluster,
-  verdict: Verdict,
+  { genesis }: ReceiptCluster,
+  verdict: ProofVerdict,
 ): RollbackCheck | null {
   const { takenBack: rollbackLeaf, rules } = receipt
   if (rollbackLeaf === null || content === null || verdict === 'invalid') return null
@@ -231,13 +231,13 @@ function checkUndoing(
   return { finding: good('way-back', found), by }
 }
 
-const lastMembers = new LastCheck<Cluster, TrustedSigners>()
+const lastMembers = new LastCheck<ReceiptCluster, TrustedSigners>()
 
 /** Every verifier gets the nodes that it trusts from here, whether it began with genesis or with a trust policy. */
 export function trustedNow(
   { members }: Pick<Receipt, 'members'>,
   trust: Trust,
-  cluster: Cluster,
+  cluster: ReceiptCluster,
 ): TrustedSigners {
   const text = JSON.stringify(members.map(activationJson))
   const followed = lastMembers.of(cluster, text, () => followMembers(members, cluster))
@@ -251,7 +251,7 @@ export function trustedNow(
 function checkRest(
   receipt: Receipt,
   content: ProvenContent | null,
-  { genesis, origin }: Cluster,
+  { genesis, origin }: ReceiptCluster,
 ): readonly ReceiptFinding[] {
   const state = checkState(receipt, origin)
   if (content === null || state.verdict !== 'valid') return [state]
@@ -329,7 +329,7 @@ function makeReport(findings: readonly ReceiptFinding[]): ReceiptReport {
 /** `promised` means signed by a single node. See {@link ProvenLevel} for the others. */
 export type ReceiptLevel = 'promised' | ProvenLevel
 
-export interface FileReport extends Omit<ReceiptReport, 'level'> {
+export interface ReceiptFileReport extends Omit<ReceiptReport, 'level'> {
   readonly level: ReceiptLevel | null
   /** Set for a valid promise. */
   readonly promised: PromisedPosition | null
@@ -345,7 +345,7 @@ export function checkReceiptFile(
   file: ReceiptFile,
   trust: Trust,
   level: ReceiptLevel = 'certified',
-): FileReport {
+): ReceiptFileReport {
   if (file.kind === 'receipt') {
     const least = level === 'promised' ? 'certified' : level
     return { ...checkReceipt(file.receipt, trust, least), promised: null, stood: [] }
@@ -402,7 +402,7 @@ interface TrustedSigners {
   /** Empty if the nodes have not changed since genesis. */
   readonly findings: readonly ReceiptFinding[]
   /** The valid steps. Those of one Raft entry count as one. */
-  readonly handovers: readonly Handover[]
+  readonly handovers: readonly PolicyHandover[]
 }
 
 /**
@@ -411,13 +411,13 @@ interface TrustedSigners {
  */
 function followMembers(
   members: readonly ProvenActivation[],
-  cluster: Pick<Cluster, 'nodes' | 'origin' | 'clusterId'>,
+  cluster: Pick<ReceiptCluster, 'nodes' | 'origin' | 'clusterId'>,
 ): TrustedSigners {
   const { nodes: initialNodes, origin } = cluster
   const nodes = new Map(initialNodes.map((node) => [node.id, node]))
   let before = initialNodes
   let last = -1n
-  const handovers: Handover[] = []
+  const handovers: PolicyHandover[] = []
   for (const [at, step] of members.entries()) {
     const policy = policyOfNodes(origin, before)
     const stopped = (verdict: 'invalid' | 'undecided', found: string): TrustedSigners => ({

@@ -10,14 +10,14 @@ import type { Op, Path, ProposeBody } from '../../approval/types.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import { isObject } from '../../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../signing/json.js'
-import type { ProvenContent, WrittenContent } from './check-content.js'
+import type { ProvenContent, ReceiptContent } from './check-content.js'
 
 const nodesPrefix = '/sys/nodes/'
 
 interface DetectorWrite {
   readonly path: Path
   readonly previousModRevision: number
-  readonly content: WrittenContent
+  readonly content: ReceiptContent
 }
 
 export interface DetectorAction {

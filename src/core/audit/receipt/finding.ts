@@ -1,4 +1,4 @@
-import type { Finding } from '../checkpoint/check-proof.js'
+import type { ProofFinding } from '../checkpoint/check-proof.js'
 
 /** The verification steps, in the order in which they are checked and shown. */
 type ReceiptStep =
@@ -24,7 +24,7 @@ type ReceiptStep =
   /** The source of the keys, groups and rules: genesis, or the nodes. */
   | 'lineage'
 
-export type ReceiptFinding = Finding<ReceiptStep>
+export type ReceiptFinding = ProofFinding<ReceiptStep>
 
 export function good(step: ReceiptStep, found: string): ReceiptFinding {
   return { step, verdict: 'valid', found }

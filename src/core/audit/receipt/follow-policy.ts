@@ -13,14 +13,14 @@ import { isNode } from './check-cluster.js'
 import type { ProvenActivation } from './receipt.js'
 
 /** A proven change of the nodes. A majority of the voters in `before` has cosigned the checkpoint of `proof`. */
-export interface Handover extends Pick<ProvenActivation, 'leaf' | 'proof'> {
+export interface PolicyHandover extends Pick<ProvenActivation, 'leaf' | 'proof'> {
   readonly before: readonly GenesisNode[]
   readonly after: readonly GenesisNode[]
 }
 
 /** A node that has just joined may lead and sign as the log. Only the cosignatures need the previous nodes. */
 export function checkHandover(
-  { leaf, proof, before, after }: Handover,
+  { leaf, proof, before, after }: PolicyHandover,
   origin: string,
 ): ProofReport {
   const mayLead = [...new Map([...before, ...after].map((one) => [one.logKey, one])).values()]
@@ -35,7 +35,7 @@ export function checkHandover(
 export function followPolicy(
   policy: TrustPolicy,
   origin: string,
-  handovers: readonly Handover[],
+  handovers: readonly PolicyHandover[],
 ): TrustPolicy {
   const last = handovers.at(-1)
   const own = [...policy.witnesses].filter(([, { key }]) => isNode(key.name, origin))
@@ -44,7 +44,7 @@ export function followPolicy(
   const group = [...policy.groups].find(([, { members }]) => isSameSet(members, ownNames))
   const logKeys = policy.logs.map(({ key }) => key)
 
-  const isFromListed = ({ before, proof }: Handover): boolean => {
+  const isFromListed = ({ before, proof }: PolicyHandover): boolean => {
     const voters = policyOfNodes(
       origin,
       before.filter(({ role }) => role === 'voter'),

@@ -23,7 +23,7 @@ export {
   checkReceiptFile,
   provenRollback,
   provenSigners,
-  type FileReport,
+  type ReceiptFileReport,
   type ProvenChange,
   type ProvenLevel,
   type ReceiptLevel,

@@ -31,12 +31,12 @@ import { proveCovered } from './lineage-standing.js'
 import { Unproven, type Approved, type SignedStanding } from './lineage-state.js'
 import { isGoverning, ruleNameOf, type ChangeStep, type Lineage } from './lineage.js'
 
-export interface Proposal {
+export interface LineageProposal {
   readonly body: ProposeBody
   readonly contentDigest: Hex32
 }
 
-export interface Authority {
+export interface LineageAuthority {
   readonly governed: Governed
   readonly minimum: Genesis['floor']
   /** True if the signatures are already verified. A key id is the key's digest, so only its owner is checked. */
@@ -49,9 +49,9 @@ export interface Authority {
 
 /** Checks the author and the approvals, and returns them with the rules that apply. Throws {@link Unproven}. */
 export function proveApproved(
-  proposal: Proposal,
+  proposal: LineageProposal,
   { revision, approvals, risk, reached }: ChangeStep,
-  authority: Authority,
+  authority: LineageAuthority,
 ): Approved & { readonly rules: readonly EffectiveRule[] } {
   const { body } = proposal
   const { governed, minimum, standing, isStep = false } = authority
@@ -86,9 +86,9 @@ export function proveApproved(
 
 /** Returns the people who ratified the emergency. Throws {@link Unproven}. */
 export function proveRatified(
-  proposal: Proposal,
+  proposal: LineageProposal,
   { ratifications, reached }: Lineage,
-  authority: Authority,
+  authority: LineageAuthority,
   foundingLevel: number,
 ): readonly Id[] {
   const { governed, minimum } = authority
@@ -139,7 +139,11 @@ function findBindingRules(
   return rulesThatBind(kind, named).map((rule) => boundBy(rule, origin))
 }
 
-function checkSigner(envelope: Envelope, person: Id, { governed, isVerified }: Authority): void {
+function checkSigner(
+  envelope: Envelope,
+  person: Id,
+  { governed, isVerified }: LineageAuthority,
+): void {
   const key = governed.key(envelope.keyId)
   if (key?.person !== person) {
     throw new Unproven(`neither genesis nor an approved change gives ${person} this key`)
@@ -157,9 +161,9 @@ interface ExpectedDecision {
 
 function verifyDecision(
   envelope: Envelope,
-  { body, contentDigest }: Proposal,
+  { body, contentDigest }: LineageProposal,
   { word, rules, rulesDigest }: ExpectedDecision,
-  authority: Authority,
+  authority: LineageAuthority,
 ): DecisionBody {
   const { governed } = authority
   const decoded = decodeDecision(envelope)

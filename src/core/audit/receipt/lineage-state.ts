@@ -18,7 +18,7 @@ import type {
 } from '../../approval/types.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
-import { isGoverning, type RollbackStep } from './lineage.js'
+import { isGoverning, type LineageRollback } from './lineage.js'
 
 /** Thrown when a lineage fails. The message becomes the finding. */
 export class Unproven extends Error {}
@@ -199,7 +199,7 @@ export class LineageState {
   }
 
   /** Throws {@link Unproven}. */
-  applyRollback({ rollback: changeId, paths }: RollbackStep): void {
+  applyRollback({ rollback: changeId, paths }: LineageRollback): void {
     const change = this.#added.changes.get(changeId)
     if (change?.isGranted !== true) throw new Unproven('no earlier step allows this rollback')
     const ops = paths.flatMap((path) => {

@@ -20,12 +20,12 @@ export interface ChangeStep {
 }
 
 /** Says that an earlier step was rolled back at these paths, as its approval allowed. Each is governing, or was created by it. */
-export interface RollbackStep {
+export interface LineageRollback {
   readonly rollback: Hex16
   readonly paths: readonly Path[]
 }
 
-export type LineageStep = ChangeStep | RollbackStep
+export type LineageStep = ChangeStep | LineageRollback
 
 export interface Lineage {
   /** The steps before the receipt's change, in log order. */

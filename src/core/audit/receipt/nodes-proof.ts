@@ -18,10 +18,15 @@ import {
   MalformedField,
   type ExcerptHandover,
 } from '../frozen/fields.js'
-import { checkCluster, isNode, type Cluster, type ClusterDocuments } from './check-cluster.js'
+import {
+  checkCluster,
+  isNode,
+  type ReceiptCluster,
+  type ClusterDocuments,
+} from './check-cluster.js'
 import { trustedNow } from './check-receipt.js'
 import { decodeFile, epochField, optionalEpoch } from './decode-receipt.js'
-import { checkHandover, followPolicy, type Handover } from './follow-policy.js'
+import { checkHandover, followPolicy, type PolicyHandover } from './follow-policy.js'
 import { receiptDepthMax } from './limits.js'
 import type { Receipt } from './receipt.js'
 import { handoverJson, spaced } from './render.js'
@@ -84,7 +89,11 @@ export function policyFor(
 }
 
 /** Returns the nodes that sign a checkpoint of this size. The caller has checked the proof's genesis and restore. */
-export function nodesAt(size: bigint, cluster: Cluster, proof: NodesProof): readonly GenesisNode[] {
+export function nodesAt(
+  size: bigint,
+  cluster: ReceiptCluster,
+  proof: NodesProof,
+): readonly GenesisNode[] {
   return coveredBy(size, validHandovers(proof, cluster)).at(-1)?.after ?? cluster.nodes
 }
 
@@ -110,14 +119,16 @@ export function laterNodesProof(
   return isLater ? { ...decoded.value, handovers } : null
 }
 
-const coveredBy = (size: bigint | undefined, all: readonly Handover[]): readonly Handover[] =>
-  all.filter(({ proof }) => size === undefined || proof.index < size)
+const coveredBy = (
+  size: bigint | undefined,
+  all: readonly PolicyHandover[],
+): readonly PolicyHandover[] => all.filter(({ proof }) => size === undefined || proof.index < size)
 
 function handoversUnder(
   policy: TrustPolicy,
   origin: string,
   proof: NodesProof | null,
-): readonly Handover[] {
+): readonly PolicyHandover[] {
   if (proof === null) return []
   // Where the policy lists cosigners, only their majority can hand over, so a restore needs no name. Otherwise one node
   // could invent a restore that makes it the only voter.
@@ -129,9 +140,9 @@ function handoversUnder(
 /** Stops at the first step that a majority of the nodes before it has not certified. */
 function validHandovers(
   { handovers }: NodesProof,
-  { origin, nodes }: Cluster,
-): readonly Handover[] {
-  const valid: Handover[] = []
+  { origin, nodes }: ReceiptCluster,
+): readonly PolicyHandover[] {
+  const valid: PolicyHandover[] = []
   for (const { leaf, proof, nodes: after } of handovers) {
     const last = valid.at(-1)
     const handover = { leaf, proof, before: last?.after ?? nodes, after }

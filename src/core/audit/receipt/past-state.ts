@@ -118,7 +118,7 @@ export class PastState {
     return isWhole && other !== changeId ? { changeId: other, index, at } : undefined
   }
 
-  /** Returns the start of each later stage, and each selection of units, until the receipt was made. */
+  /** Returns the start of each later stage, and each selection of replicas, until the receipt was made. */
   laterStages(changeId: string): readonly StageBegun[] {
     const { rollout } = this.#record(`change/${changeId}`) ?? {}
     const { moves, selections } = isObject(rollout) ? rollout : {}

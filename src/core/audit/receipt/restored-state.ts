@@ -8,7 +8,7 @@ import { fromHex } from '../../signing/base64.js'
 import type { JsonObject } from '../../signing/json.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { checkCluster, type ClusterDocuments, type Trust } from './check-cluster.js'
-import type { WrittenContent } from './check-content.js'
+import type { ReceiptContent } from './check-content.js'
 
 export const restoredStateFormat = 'countersign.stood.v1'
 
@@ -23,7 +23,7 @@ export interface RestoredEntry {
   readonly path: Path
   readonly changeId: Hex16
   readonly modRevision: number
-  readonly content: WrittenContent
+  readonly content: ReceiptContent
 }
 
 interface RestoredStateReport {

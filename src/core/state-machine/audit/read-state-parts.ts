@@ -6,17 +6,17 @@ import { encodeCanonical } from '../../signing/canonical-json.js'
 import { asJson, type Json, type JsonObject } from '../../signing/json.js'
 import type { EntryRow } from '../state/records.js'
 import { isProven } from '../state/state.js'
-import type { StoredRecord } from './state-parts.js'
+import type { StatePartRecord } from './state-parts.js'
 
 /** Returns null if a line is not a record of the state map. */
-export function recordsInParts(parts: readonly Uint8Array[]): readonly StoredRecord[] | null {
+export function recordsInParts(parts: readonly Uint8Array[]): readonly StatePartRecord[] | null {
   const decoder = new TextDecoder()
   const text = parts.map((part) => decoder.decode(part, { stream: true })).join('')
   const records = text.split('\n').slice(0, -1).map(decodeLine)
   return records.every((record) => record !== null) ? records : null
 }
 
-function decodeLine(line: string): StoredRecord | null {
+function decodeLine(line: string): StatePartRecord | null {
   try {
     const [key, value] = JSON.parse(line) as readonly [unknown, Json]
     if (typeof key !== 'string' || !isProven(key.slice(0, key.indexOf('/')))) return null

@@ -8,7 +8,7 @@ import { isProven, type State } from '../state/state.js'
 /** No larger than the parts of a command, so that the size limits of storage and transport hold. */
 const partBytes = 512 * 1024
 
-export type StoredRecord = readonly [key: string, value: Uint8Array]
+export type StatePartRecord = readonly [key: string, value: Uint8Array]
 
 export function encodeStateParts(state: State): readonly Uint8Array[] {
   const records = state
@@ -31,7 +31,7 @@ export function encodeStateParts(state: State): readonly Uint8Array[] {
   return parts
 }
 
-function encodeLine([key, value]: StoredRecord): Uint8Array {
+function encodeLine([key, value]: StatePartRecord): Uint8Array {
   const head = new TextEncoder().encode(`[${JSON.stringify(key)},`)
   const line = new Uint8Array(head.length + value.length + 2)
   line.set(head)

@@ -11,7 +11,11 @@ import { pathOfName } from '../../approval/layouts/names.js'
 import { folderOfPath } from '../../approval/layouts/place.js'
 import { limits } from '../../approval/limits.js'
 import { isRestrictedBy, overlapsSome, restrictionsAgainst } from '../../approval/read-rights.js'
-import { findNewFaults, validateFile, type FileReport } from '../../approval/schemas/check-file.js'
+import {
+  findNewFaults,
+  validateFile,
+  type SchemaFileReport,
+} from '../../approval/schemas/check-file.js'
 import type { SchemaFault } from '../../approval/schemas/check-value.js'
 import { cut } from '../../approval/schemas/fault-text.js'
 import { fileGlobsOf } from '../../approval/schemas/file-schema.js'
@@ -24,7 +28,13 @@ import { writesSchemas } from '../check-values.js'
 import { contentAfter, type Parts } from '../state/config-tree.js'
 import type { State } from '../state/state.js'
 import { findFiles, findFileSchemas, schemasFolder } from './find-files.js'
-import { readFile, type ReadFile, type Reading, type Revisions, type Written } from './read-file.js'
+import {
+  readFile,
+  type ReadFile,
+  type ChangedFilesReading,
+  type Revisions,
+  type WrittenFile,
+} from './read-file.js'
 
 /** `digest` identifies the body. */
 export function checkFiles(
@@ -78,7 +88,11 @@ function checkOps(
 }
 
 /** The author learns the result, and so does every reader of the change. So it may depend only on what they all may read. */
-function hiddenFrom({ governance }: State, author: Id, ops: readonly Op[]): Reading['isHidden'] {
+function hiddenFrom(
+  { governance }: State,
+  author: Id,
+  ops: readonly Op[],
+): ChangedFilesReading['isHidden'] {
   const ofOthers = restrictionsAgainst(governance, null).filter(
     (readers) => !ops.some(({ path }) => isRestrictedBy([readers], path)),
   )
@@ -89,8 +103,8 @@ function hiddenFrom({ governance }: State, author: Id, ops: readonly Op[]): Read
 const none: ReadonlyMap<never, never> = new Map<never, never>()
 
 function* checkWrites(
-  reading: Reading,
-  written: Written,
+  reading: ChangedFilesReading,
+  written: WrittenFile,
   rollouts: readonly string[],
 ): Steps<Refusal | null> {
   const paths = [...written.keys()]
@@ -117,7 +131,7 @@ function* checkWrites(
 
 /** Returns, by the folder of a file, what the readers have that no running rollout has reached. */
 function* findRevisionsOutside(
-  { state, willRead }: Reading,
+  { state, willRead }: ChangedFilesReading,
   files: readonly string[],
   rollouts: readonly string[],
 ): Steps<ReadonlyMap<string, Revisions>> {
@@ -145,9 +159,9 @@ interface Target {
 }
 
 function* compareFile(
-  reading: Reading,
+  reading: ChangedFilesReading,
   target: Target,
-  written: Written,
+  written: WrittenFile,
   revisions: Revisions,
 ): Steps<Refusal | null> {
   const after = yield* checkFile(reading, target, written, revisions)
@@ -164,7 +178,7 @@ function* compareFile(
 }
 
 /** A change has one set of readers, so it cannot bring a required name that has others. */
-function isLeftToOthers({ governance }: State, written: Written, missing: Path): boolean {
+function isLeftToOthers({ governance }: State, written: WrittenFile, missing: Path): boolean {
   const own = [...written.keys()].find((path) => !isLayoutPath(path)) ?? missing
   const hasOthers = restrictionsAgainst(governance, null).some((readers) => {
     const isRestricted =
@@ -175,13 +189,13 @@ function isLeftToOthers({ governance }: State, written: Written, missing: Path):
   return hasOthers && !writesUnder(written, missing)
 }
 
-type Checked = (FileReport & Pick<ReadFile, 'showsNames'>) | 'too large' | undefined
+type Checked = (SchemaFileReport & Pick<ReadFile, 'showsNames'>) | 'too large' | undefined
 
 /** Each file has a budget of its own, so that no other can make it seem too large. */
 function* checkFile(
-  reading: Reading,
+  reading: ChangedFilesReading,
   { at, schema }: Target,
-  written: Written,
+  written: WrittenFile,
   revisions: Revisions,
 ): Steps<Checked> {
   const work: Work = { left: limits.schemaStepsMax }
@@ -194,7 +208,7 @@ function* checkFile(
   return work.left < 0 ? 'too large' : report && { ...report, showsNames: file.showsNames }
 }
 
-function* checkExisting(reading: Reading, ops: readonly Op[]): Steps<Refusal | null> {
+function* checkExisting(reading: ChangedFilesReading, ops: readonly Op[]): Steps<Refusal | null> {
   const restrictions = restrictionsAgainst(reading.state.governance, null)
   for (const op of ops) {
     if (!('value' in op) || !op.path.startsWith(schemasFolder)) continue
@@ -236,14 +250,14 @@ const faultsShownMax = 3
 const pathTo = (at: string, names: SchemaFault['names']): Path =>
   names.reduce<string>((folder, step) => pathOfName(folder, String(step)), at)
 
-const writesUnder = (written: Written, folder: Path): boolean =>
+const writesUnder = (written: WrittenFile, folder: Path): boolean =>
   [...written.keys()].some((path) => isAtOrBelow(path, folder))
 
 function misfit(
   { at, name }: Target,
   faults: readonly SchemaFault[],
   showsNames: boolean,
-  written: Written,
+  written: WrittenFile,
 ): Refusal {
   const findings = faults.slice(0, faultsShownMax).map(({ names, place, barePlace, why }) => ({
     place: cut(

@@ -16,7 +16,7 @@ import type { Steps } from '../../../base/steps.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import { levelAt } from '../readers/splits.js'
 import type { State } from '../state/state.js'
-import { pathsFrom, type Reading } from './read-file.js'
+import { pathsFrom, type ChangedFilesReading } from './read-file.js'
 
 export const schemasFolder = '/sys/schemas/'
 
@@ -53,7 +53,7 @@ export function activeGlobsOf(state: State, name: Id, document: SchemaDocument):
 
 /** Returns the files that hold one of `paths`, and the existing ones under the prefixes `below`. */
 export function* findFiles(
-  reading: Reading,
+  reading: ChangedFilesReading,
   { schema, globs }: FileSchema,
   paths: readonly Path[],
   below: readonly string[],

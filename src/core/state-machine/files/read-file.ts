@@ -10,7 +10,7 @@ import type { EntryContent } from '../events.js'
 import { valueIn, contentAt } from '../state/config-tree.js'
 import type { State } from '../state/state.js'
 
-export interface Reading {
+export interface ChangedFilesReading {
   readonly state: State
   readonly work: Work
   readonly willRead: (path: string) => void
@@ -19,7 +19,7 @@ export interface Reading {
 }
 
 /** New contents by their paths. Undefined is a deletion. */
-export type Written = ReadonlyMap<Path, EntryContent | undefined>
+export type WrittenFile = ReadonlyMap<Path, EntryContent | undefined>
 
 /** The revisions that some readers have in place of the latest ones. 0 means that they have no value. */
 export type Revisions = ReadonlyMap<Path, number>
@@ -34,9 +34,9 @@ const stepsPerPath = 12
 
 /** The file is incomplete if the work runs out. */
 export function* readFile(
-  { state, work, willRead, isHidden }: Reading,
+  { state, work, willRead, isHidden }: ChangedFilesReading,
   at: string,
-  written: Written,
+  written: WrittenFile,
   revisions: Revisions,
 ): Steps<ReadFile> {
   const base = at.replace(/\/$/, '')

@@ -1,4 +1,4 @@
-/** Checks a tally with the verdict `stood`: one node's record of how the units have fared with a change. */
+/** Checks a tally with the verdict `stood`: one node's record of how the replicas have fared with a change. */
 import { durationMs, later } from '../../approval/forms/duration.js'
 import { limits } from '../../approval/limits.js'
 import type { TallyBody } from '../../approval/types.js'

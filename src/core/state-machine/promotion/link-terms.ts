@@ -36,7 +36,7 @@ export function linkTermsOf(
   return terms
 }
 
-/** Returns undefined unless the nodes keep a record of this change's units. The terms of a rule come before a link's. */
+/** Returns undefined unless the nodes keep a record of this change's replicas. The terms of a rule come before a link's. */
 export function recordTermsOf(context: ReadContext, change: ChangeRow): SourceTerms | undefined {
   const { state } = context
   const mark = linkMark(change.changeId)

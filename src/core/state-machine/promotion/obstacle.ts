@@ -29,7 +29,7 @@ import { bringsNewDigest, isDeployed, whyNotDeployed } from './deployments.js'
 import { linkTermsOf } from './link-terms.js'
 import { checkLink, findFirst, findFollowed, linkedPromotions, versionOfLinks } from './links.js'
 import { Namesakes } from './namesakes.js'
-import { hasStood, hasStoodForLink, type Stood, type Written } from './stood.js'
+import { hasStood, hasStoodForLink, type Stood, type PromotedWriteRow } from './stood.js'
 import { isRewrite } from '../readers/rewrites.js'
 import { findExtended } from '../temporary/extension.js'
 import { isServiceMove } from '../services/unread.js'
@@ -38,10 +38,10 @@ interface Compared extends Promotion {
   /** Set if waiting does not help. */
   readonly fault?: string
   /** What must have stood. Absent with a fault, and if the source was never written. */
-  readonly write?: Written
+  readonly write?: PromotedWriteRow
 }
 
-type Standing = Compared & Stood
+type SourceState = Compared & Stood
 
 /** Refuses what waiting cannot mend. A value that is there already, or on its way by `dependsOn`, is accepted. */
 export function checkPromotion(
@@ -130,7 +130,7 @@ const known = caches.byObject<
   { readonly binding: BindingRules; readonly version: string; readonly all: readonly Compared[] }
 >()
 
-export function standings(context: ReadContext, change: ChangeRow): readonly Standing[] {
+export function standings(context: ReadContext, change: ChangeRow): readonly SourceState[] {
   const { governance } = context.state
   // The rule or the restriction may have come after the proposal.
   const restrictions = predates(governance, 'rightToRead')
@@ -138,19 +138,19 @@ export function standings(context: ReadContext, change: ChangeRow): readonly Sta
     : restrictionsAgainst(governance, change.author)
   // The values of one change have stood equally long.
   const found = new Map<string, Stood>()
-  const stoodForLink = (write: Written, { requiredMs, sourceIndex }: Promotion): Stood => {
+  const stoodForLink = (write: PromotedWriteRow, { requiredMs, sourceIndex }: Promotion): Stood => {
     if (linkTermsOf(context, change) === undefined)
       return hasStood(context, write, requiredMs, null)
     // A source has no bake time to wait out, so only records can show a failure.
     const needsRecords = sourceIndex !== undefined && requiredMs > 0
     return hasStoodForLink(context, write, requiredMs, needsRecords ? change.openedIndex : 0)
   }
-  const withTime = (one: Compared): Standing => {
+  const withTime = (one: Compared): SourceState => {
     const { write, fault, ...promotion } = one
     const { source, requiredMs } = promotion
     if (isRestrictedBy(restrictions, source)) return hiddenFrom(change.author, promotion)
     if (write === undefined) return fault === undefined ? { ...one, at: 0 } : one
-    // No unit reports on a single digest.
+    // No replica reports on a single digest.
     const askedIndex = isDeploymentPath(source) ? null : change.openedIndex
     const isLinked = promotion.isLinked === true && askedIndex !== null
     const key = [
@@ -342,7 +342,7 @@ const lackTexts: Readonly<Record<NonNullable<Stood['lacks']>, string>> = {
   'healthy time': machineText.lacksHealthyTime,
 }
 
-function notPromoted(unmet: readonly Standing[]): Refusal | null {
+function notPromoted(unmet: readonly SourceState[]): Refusal | null {
   const [first] = unmet
   if (first === undefined) return null
   const { path, source, promote, fault, lacks } = first
@@ -352,12 +352,13 @@ function notPromoted(unmet: readonly Standing[]): Refusal | null {
   const despite = isExcepted(promote, path)
     ? ' It is in `except`, but can change a promoted setting with a similar name.'
     : ''
-  const isHeldByUnits = first.isLinked === true && first.agreed !== undefined && lacks !== undefined
+  const isHeldByReplicas =
+    first.isLinked === true && first.agreed !== undefined && lacks !== undefined
   const { reached = 0, applied = 0 } = first.agreed?.counts ?? {}
   const isHealthy = lacks === 'healthy time' && applied === reached
   const advice =
     first.sourceIndex === undefined ? machineText.unitsWillNotRun : !isHealthy && sourceWillNotRun
-  const wayOut = isHeldByUnits && advice !== false ? ` ${advice}` : ''
+  const wayOut = isHeldByReplicas && advice !== false ? ` ${advice}` : ''
   const others = new Set(unmet.map((one) => one.path)).size - 1
   const more =
     others === 0

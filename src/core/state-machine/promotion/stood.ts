@@ -1,6 +1,6 @@
-/** Decides whether a write has stood: all readers have had it for a time, and its units were healthy (docs/guides/rollouts.md#promote-a-change). */
+/** Decides whether a write has stood: all readers have had it for a time, and its replicas were healthy (docs/guides/rollouts.md#promote-a-change). */
 import { clockPath, predates } from '../../approval/bodies/features.js'
-import type { UnitRecord } from '../../approval/unit-record.js'
+import type { HealthRecord } from '../../approval/unit-record.js'
 import { later } from '../../approval/forms/duration.js'
 import {
   findSourceTerms,
@@ -16,9 +16,9 @@ import { isUnderReview, isUnfinished } from '../state/change-index.js'
 import type { ChangeRow, TallyRow, WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 
-export type Written = Omit<WriteRow, 'content'>
+export type PromotedWriteRow = Omit<WriteRow, 'content'>
 
-type RecordRow = TallyRow & { readonly record: UnitRecord }
+type RecordRow = TallyRow & { readonly record: HealthRecord }
 
 export interface Stood {
   /** Since when all readers have had it. Absent if they have not, or it still needs ratification. */
@@ -36,7 +36,7 @@ export interface Stood {
  */
 export function hasStood(
   context: ReadContext,
-  write: Written,
+  write: PromotedWriteRow,
   requiredMs: Ms,
   askedIndex: Revision | null,
 ): Stood {
@@ -52,13 +52,13 @@ export function hasStood(
 }
 
 /**
- * Like {@link hasStood}, for a link whose units the nodes watch. No rule demands this promotion, so time alone counts
+ * Like {@link hasStood}, for a link whose replicas the nodes watch. No rule demands this promotion, so time alone counts
  * until a majority has signed records, and a cluster without detectors is not held for ever. With `askedIndex`, it waits
  * for records from after that.
  */
 export function hasStoodForLink(
   context: ReadContext,
-  write: Written,
+  write: PromotedWriteRow,
   requiredMs: Ms,
   askedIndex = 0,
 ): Stood {
@@ -80,7 +80,7 @@ interface Asked {
 function withRecords(
   context: ReadContext,
   writer: ChangeRow,
-  write: Written,
+  write: PromotedWriteRow,
   { since, at, requiredMs, askedIndex }: Asked,
 ): Stood {
   const { state } = context
@@ -100,7 +100,7 @@ const knownTerms = caches.byObject<
   { readonly policiesVersion: number; readonly terms: SourceTerms | undefined }
 >()
 
-/** Returns undefined unless a rule that promotes asks for a record of this change's units. */
+/** Returns undefined unless a rule that promotes asks for a record of this change's replicas. */
 export function sourceTermsOf(
   { governance }: State,
   { paths }: ChangeRow,
@@ -120,7 +120,7 @@ export function latestRevisionOf(state: State, change: ChangeRow): Revision | un
 }
 
 /** Returns since when all readers have had the write, or undefined if they have not, or it still needs ratification. */
-function standsSince(state: State, write: Written): Ms | undefined {
+function standsSince(state: State, write: PromotedWriteRow): Ms | undefined {
   if (write.restsOn !== undefined && findUnratified(state, write) !== undefined) return undefined
   const writer = state.changes.get(write.changeId)
   if (writer?.state !== 'ACTIVE') return write.at
@@ -132,6 +132,6 @@ function standsSince(state: State, write: Written): Ms | undefined {
 }
 
 /** A write keeps its time when log time is set back, so that time may lie far ahead. */
-function setBackTo(state: State, { modRevision }: Written): Ms {
+function setBackTo(state: State, { modRevision }: PromotedWriteRow): Ms {
   return state.modRevision(clockPath) > modRevision ? Number(state.valueAt(clockPath)) : Infinity
 }

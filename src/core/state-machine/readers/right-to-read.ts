@@ -17,7 +17,7 @@ import type { Hex16, Id, Path, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
 import { shortId } from '../../../base/short-id.js'
 import { listOf, membersOf } from '../../../base/unknown-json.js'
-import type { Admitted, Message } from '../admit.js'
+import type { Admitted, AdmittedMessage } from '../admit.js'
 import type { ReadContext } from '../apply-context.js'
 import { schemaDocumentAt } from '../../approval/schemas/check-schema.js'
 import { fileGlobsOf } from '../../approval/schemas/file-schema.js'
@@ -36,10 +36,14 @@ export interface Unreadable {
 }
 
 /** The nodes sign these, and they have all values anyway. */
-const wordsOfNodes: ReadonlySet<Message['word']> = new Set(['risk', 'detect', 'tally'])
+const wordsOfNodes: ReadonlySet<AdmittedMessage['word']> = new Set(['risk', 'detect', 'tally'])
 
 /** An author knows what they have signed, and these tell them no more than that. */
-const wordsOfAuthors: ReadonlySet<Message['word']> = new Set(['propose', 'withdraw', 'activate'])
+const wordsOfAuthors: ReadonlySet<AdmittedMessage['word']> = new Set([
+  'propose',
+  'withdraw',
+  'activate',
+])
 
 export function checkRightToRead(
   context: ReadContext,

@@ -1,11 +1,11 @@
 /**
- * Applies a detector's report that blames a change for a bad signal. Once enough nodes agree, the change's pre-approved
+ * Applies a detector's report that blames a change for a bad metric. Once enough nodes agree, the change's pre-approved
  * rollback runs. The rules may also let detectors freeze the rules' paths until people intervene.
  */
 import { predates } from '../../approval/bodies/features.js'
 import type { Person } from '../../approval/documents/types.js'
 import { durationMs, later } from '../../approval/forms/duration.js'
-import { unitReportsTrigger } from '../../approval/stages.js'
+import { replicaReportsTrigger } from '../../approval/stages.js'
 import type { DetectBody, Hex16, Id, Ms } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
 import { machineText } from '../../../base/refusals/machine-texts.js'
@@ -173,7 +173,7 @@ function counting({ constants, state }: ReadContext, changeId: Hex16): readonly 
 
 /**
  * Returns the detectors, and the people who requested the rollback, who together satisfy each rule of the grant.
- * Returns null if they are too few, or if they rely on a single source of a signal that has several.
+ * Returns null if they are too few, or if they rely on a single source of a metric that has several.
  */
 function agreedBy(
   context: ReadContext,
@@ -192,7 +192,7 @@ function agreedBy(
   const counted = by.flatMap(({ person }) => detectors.get(person) ?? [])
   if (counted.length === 0) return by
   const known = sourcesOf(context, report.trigger)
-  // Only sources that the signal declares count.
+  // Only sources that the metric declares count.
   const named = known.filter((id) => counted.some(({ sources }) => sources.includes(id)))
   return named.length < Math.min(2, known.length) ? null : by
 }
@@ -202,10 +202,10 @@ export function isAutomationOn({ state }: Pick<ReadContext, 'state'>): boolean {
   return state.valueAt('/sys/cluster/automation') !== 'off'
 }
 
-function sourcesOf({ state }: ReadContext, signal: Id): readonly Id[] {
-  // A signal of the same name must not keep failed units from rolling a change back.
-  if (signal === unitReportsTrigger && !predates(state.governance, 'unitReports')) return []
-  return state.governance.signals.get(signal)?.sources.map(({ id }) => id) ?? []
+function sourcesOf({ state }: ReadContext, metric: Id): readonly Id[] {
+  // A metric of the same name must not keep failed replicas from rolling a change back.
+  if (metric === replicaReportsTrigger && !predates(state.governance, 'unitReports')) return []
+  return state.governance.signals.get(metric)?.sources.map(({ id }) => id) ?? []
 }
 
 /** Below feature level 17, detectors suspended standing approvals. No node did that alone, unless it was the only one. */

@@ -1,5 +1,5 @@
 /**
- * Recognises the settings that go with a retirement or a rename. No service runs with them, so no unit would ever report
+ * Recognises the settings that go with a retirement or a rename. No service runs with them, so no replica would ever report
  * on a stage, and nothing could stand in staging. They still need the approvals of their rules.
  */
 import { isDeploymentPath } from '../../approval/deployment-path.js'
@@ -134,7 +134,7 @@ export function findRename(context: ReadContext, body: ProposeBody): Rename | un
   return from === undefined ? undefined : { from, to }
 }
 
-/** Any other change would write again later, when units may run. */
+/** Any other change would write again later, when replicas may run. */
 function isPlain(body: ProposeBody): boolean {
   const { kind, stages, rollback, lasts, standing, origin, schedule, activate } = body
   const hasTerms = (stages ?? lasts ?? standing ?? origin ?? schedule ?? activate) !== undefined

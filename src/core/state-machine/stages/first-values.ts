@@ -22,7 +22,7 @@ export function areFirstValues(state: State, paths: readonly Path[], index?: Rev
 
 /**
  * Returns the folder of a service's scope that holds all these paths, if nobody else reads it and nothing was written
- * in that scope before `index`. A deleted value counts, because units may still run with it.
+ * in that scope before `index`. A deleted value counts, because replicas may still run with it.
  */
 export function findNewFolder(
   state: State,

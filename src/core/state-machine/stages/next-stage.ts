@@ -31,7 +31,13 @@ import {
   pause,
   resume,
 } from './rollout.js'
-import { agreedSelection, countingTallies, hasCured, hasTimeLeft, selectsUnits } from './tallies.js'
+import {
+  agreedSelection,
+  countingTallies,
+  hasCured,
+  hasTimeLeft,
+  selectsReplicas,
+} from './tallies.js'
 import { holdForReports, takeWaiver } from './waiver.js'
 
 function isNextDue(context: ReadContext, change: Staged): boolean {
@@ -46,14 +52,14 @@ export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[
   if (awaited === null) return holds
   const { moves, selections = [] } = change.rollout
   const hasSelected = (selections.at(-1)?.index ?? 0) >= (moves.at(-1)?.index ?? 0)
-  if (holds.length === 0 || hasSelected || !selectsUnits(context, change)) {
+  if (holds.length === 0 || hasSelected || !selectsReplicas(context, change)) {
     return [...holds, awaited]
   }
   const why = machineText.noneSelected
   return [...holds, refusal('HELD', why, { waitsFor: 'selection' })]
 }
 
-/** Returns what keeps the change from reaching more units, by the next stage or by a selection in this one. */
+/** Returns what keeps the change from reaching more replicas, by the next stage or by a selection in this one. */
 export function holdsOnDelivery(context: ReadContext, change: Staged): readonly Refusal[] {
   const { paused } = change.rollout
   const holds: Refusal[] = []

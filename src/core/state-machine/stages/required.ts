@@ -51,7 +51,7 @@ export function checkRequiredStages(
   if (stages === undefined || bringsNothingNew(context, body, binding, partsOf)) return null
   if (skipsAsUnread(state, body, rules)) return null
   const paths = body.ops.map(({ path }) => path)
-  // Values in a rollback plan would reach the units later, all at once.
+  // Values in a rollback plan would reach the replicas later, all at once.
   const isPlain = body.stages === undefined && body.rollback === undefined
   if (isPlain && areFirstValues(state, paths) && !reachesOthers(binding, rules, paths)) return null
   const why =

@@ -50,7 +50,7 @@ export function deliveryAt(
   }
 }
 
-/** Reports whether this stage is a share below 100 %, whose units the nodes select if the rules wait for reports. */
+/** Reports whether this stage is a share below 100 %, whose replicas the nodes select if the rules wait for reports. */
 export function isSelecting(stages: readonly Stage[], stage: number): boolean {
   return stage < stages.length - 1 && 'share' in (stages[stage] ?? {})
 }

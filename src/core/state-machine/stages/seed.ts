@@ -1,5 +1,5 @@
 /**
- * Gives a rollout the seed from which the positions of its units follow. People can try out ids and signatures offline,
+ * Gives a rollout the seed from which the positions of its replicas follow. People can try out ids and signatures offline,
  * and can aim an activation at a log index or a millisecond. They cannot foresee the nodes' signatures in a Tick.
  */
 import { predates } from '../../approval/bodies/features.js'

@@ -1,5 +1,5 @@
 /**
- * Applies a tally: one node's summary of the units' reports about a change. A majority of the voters selects the units
+ * Applies a tally: one node's summary of the replicas' reports about a change. A majority of the voters selects the replicas
  * of a stage, lets the next stage begin, or confirms the recovery from a rollback. Tallies count even when
  * `/sys/cluster/automation` is off, because they only carry out the stages that people signed.
  */
@@ -116,7 +116,7 @@ function checkStage(context: ReadContext, change: ChangeRow, body: NodeTally): R
   )
 }
 
-/** Once a majority has passed, another pass matters only if it shortens the stage or changes the units of the next. */
+/** Once a majority has passed, another pass matters only if it shortens the stage or changes the replicas of the next. */
 function checkPassMatters(context: ReadContext, change: Staged, body: NodeTally): Refusal | null {
   const { state } = context
   const passes = countingTallies(context, change, 'pass')
@@ -156,7 +156,7 @@ function checkCut(stage: Stage | undefined, { selection }: TallyBody): Refusal |
   })
 }
 
-/** While a node's tally counts, only a `select` with other units, or its first word of a cure, may replace it. */
+/** While a node's tally counts, only a `select` with other replicas, or its first word of a cure, may replace it. */
 function checkNotRepeated(
   context: ReadContext,
   change: ChangeRow,

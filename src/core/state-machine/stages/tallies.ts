@@ -1,4 +1,4 @@
-/** Decides which tallies (the nodes' summaries of unit reports) count, and what a majority of the voters says. */
+/** Decides which tallies (the nodes' summaries of replica reports) count, and what a majority of the voters says. */
 import { predates } from '../../approval/bodies/features.js'
 import { durationMs, later } from '../../approval/forms/duration.js'
 import { limits } from '../../approval/limits.js'
@@ -36,7 +36,7 @@ export function countingTallies(
   const { governance, logTime } = state
   const oldest = logTime - durationMs(constants.genesis.agreementWindow)
   const stage = rollout === undefined ? 0 : stageOf(rollout)
-  // A pass says nothing about the units that were selected after it.
+  // A pass says nothing about the replicas that were selected after it.
   const selectedAt = rollout?.selections?.at(-1)?.index ?? 0
   return state.tallyIndex.of(changeId).filter((row) => {
     if (row.verdict !== verdict) return false
@@ -49,7 +49,7 @@ export function countingTallies(
   })
 }
 
-/** Reports whether a majority of the voters says that the current stage has cured failing units. */
+/** Reports whether a majority of the voters says that the current stage has cured failing replicas. */
 export function hasCured(context: ReadContext, change: Staged): boolean {
   const cures = countingTallies(context, change, 'pass').filter(({ cured }) => cured)
   return cures.length >= nodeMajority(context.state)
@@ -105,22 +105,22 @@ export function agreedSelection(
   const cuts = wanted.map(({ cutPpm }) => cutPpm).sort((a, b) => b - a)
   const cutPpm = Math.max(before.cutPpm, cuts[majority - 1] ?? 0)
   const added = [...new Set(wanted.flatMap(({ units }) => units))]
-    .filter((unit) => !before.units.includes(unit))
-    .filter((unit) => wanted.filter(({ units }) => units.includes(unit)).length >= majority)
+    .filter((replica) => !before.units.includes(replica))
+    .filter((replica) => wanted.filter(({ units }) => units.includes(replica)).length >= majority)
     .sort(compareCodeUnits)
     .slice(0, Math.min(limits.unitsAddedMax, limits.selectedUnitsMax - before.units.length))
   if (cutPpm === before.cutPpm && added.length === 0) return null
   return { cutPpm, units: [...before.units, ...added].sort(compareCodeUnits) }
 }
 
-/** Reports whether the selection has a unit or a position that the rollout has not selected. */
+/** Reports whether the selection has a replica or a position that the rollout has not selected. */
 export function addsTo({ selections }: Rollout, { cutPpm, units }: Selection = nobody): boolean {
   const before = selections?.at(-1) ?? nobody
-  return cutPpm > before.cutPpm || units.some((unit) => !before.units.includes(unit))
+  return cutPpm > before.cutPpm || units.some((replica) => !before.units.includes(replica))
 }
 
-/** Reports whether the nodes select the units of the current stage. */
-export function selectsUnits({ state }: ReadContext, change: Staged): boolean {
+/** Reports whether the nodes select the replicas of the current stage. */
+export function selectsReplicas({ state }: ReadContext, change: Staged): boolean {
   const { rollout } = change
   if (rollout.selections === undefined) return false
   return isSelecting(requireStagedActivation(state, change).stages, stageOf(rollout))
@@ -135,7 +135,7 @@ export function awaitedReports(context: ReadContext, change: Staged): Refusal | 
   const detectors = votersWithDetector(context.state).length
   // The nodes would have selected any replica that reads the paths without having joined.
   const foundNobody =
-    detectors >= need && change.rollout.selections.length === 0 && selectsUnits(context, change)
+    detectors >= need && change.rollout.selections.length === 0 && selectsReplicas(context, change)
   if (foundNobody && isUnread(context.state, change.paths)) return null
   const why =
     detectors < need

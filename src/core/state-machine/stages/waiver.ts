@@ -1,5 +1,5 @@
 /**
- * A waiver lets one stage pass without reports of units. It drops a safeguard that the change was approved with, so it
+ * A waiver lets one stage pass without reports of replicas. It drops a safeguard that the change was approved with, so it
  * takes the people who could approve the change now, and not those who may pause it.
  */
 import { predates } from '../../approval/bodies/features.js'

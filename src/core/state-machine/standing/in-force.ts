@@ -30,7 +30,7 @@ import {
 import type { Governed } from '../../approval/governed.js'
 import { machineText } from '../../../base/refusals/machine-texts.js'
 
-export interface Standing {
+export interface StandingInForce {
   readonly name: Id
   readonly document: StandingApproval
   /** The change that wrote the document. */
@@ -39,7 +39,7 @@ export interface Standing {
 }
 
 /** Only the activation of its own change makes a document a standing approval. No rollback does. */
-export function findStanding(state: State, name: Id): Standing | undefined {
+export function findStanding(state: State, name: Id): StandingInForce | undefined {
   const document = state.governance.standing.get(name)
   const entry = document && state.entries.get(standingPathOf(name))
   const change = entry && state.changes.get(entry.changeId)
@@ -53,7 +53,7 @@ export function findStanding(state: State, name: Id): Standing | undefined {
 /** Returns why it cannot be used at this time. `goesBack` is true for a use that a rollback or an incident leaves possible. */
 export function checkInForce(
   context: ReadContext,
-  standing: Standing,
+  standing: StandingInForce,
   { now = context.state.logTime, goesBack = false } = {},
 ): Refusal | null {
   const { name, document, change } = standing
@@ -77,7 +77,7 @@ export function checkInForce(
 }
 
 /** Reports whether each of its choices writes a flag that has been deleted. */
-export function hasEnded(state: State, { document, change }: Standing): boolean {
+export function hasEnded(state: State, { document, change }: StandingInForce): boolean {
   const ended = endedPaths(state, change)
   if (ended.length === 0) return false
   return (document.choices ?? []).every((choice) => choice.some(({ path }) => ended.includes(path)))
@@ -122,7 +122,7 @@ function causeText({ why, by = '', changeId = '' }: Suspension): string {
 /** Counts its approvals again, for the rules of the document or for those of one use. A review passes the people of after its change. */
 export function checkStillApproved(
   { state, reader, constants }: ReadContext,
-  { name, change, activation }: Standing,
+  { name, change, activation }: StandingInForce,
   { rules }: Pick<BindingRules, 'rules'>,
   governance: Governed = state.governance,
 ): Refusal | null {
@@ -154,11 +154,11 @@ export function checkStillApproved(
 /** If no rule asked for a risk report then, none counts for the rules that ask now. */
 export const approvedTier = ({ tier }: Activation): Tier => (tier === 'none' ? 'high' : tier)
 
-export function usesOn({ change: { uses } }: Standing, now: Ms): number {
+export function usesOn({ change: { uses } }: StandingInForce, now: Ms): number {
   return uses?.day === dayOf(now) ? uses.count : 0
 }
 
-function checkUsesLeft(standing: Standing, now: Ms): Refusal | null {
+function checkUsesLeft(standing: StandingInForce, now: Ms): Refusal | null {
   const {
     name,
     document: { perDay: most },

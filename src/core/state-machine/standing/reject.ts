@@ -8,13 +8,13 @@ import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { checkContentDigest, recordDecision, storeResult } from '../decide.js'
 import { type Refused, refuse } from '../refused.js'
 import type { Accepted } from '../state/records.js'
-import type { Standing } from './in-force.js'
+import type { StandingInForce } from './in-force.js'
 import { suspend, suspendingGroups } from './suspension.js'
 
 export function rejectStanding(
   context: ApplyContext,
   admitted: Admitted,
-  standing: Standing,
+  standing: StandingInForce,
   body: DecisionBody,
 ): Accepted | Refused {
   const { changeId, revision } = standing.change
@@ -40,7 +40,11 @@ export function rejectStanding(
   return storeResult(context, row)
 }
 
-function checkSuspender(context: ReadContext, standing: Standing, person: Id): Refusal | null {
+function checkSuspender(
+  context: ReadContext,
+  standing: StandingInForce,
+  person: Id,
+): Refusal | null {
   const groups = suspendingGroups(context, standing)
   if (!groups.some((group) => isMember(context.state.governance, group, person))) {
     return refusal('NOT_IN_GROUP', machineText.notInGroups({ person, list: groups.join(', ') }), {

@@ -8,7 +8,7 @@ import type { Hex16, Id, Path } from '../../approval/types.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import type { ChangeRow, Suspension } from '../state/records.js'
-import { findStanding, type Standing } from './in-force.js'
+import { findStanding, type StandingInForce } from './in-force.js'
 import type { CountedApproval } from '../events.js'
 
 /** Returns the names of the standing approvals that a rollback of the change suspends: the one that it has used. */
@@ -38,7 +38,7 @@ export function suspendOver(
 
 export function suspend(
   { state, index, events }: ApplyContext,
-  { name, change }: Standing,
+  { name, change }: StandingInForce,
   cause: Omit<Suspension, 'at' | 'index'>,
 ): void {
   const { changeId } = change
@@ -66,7 +66,7 @@ export function findUnseenSuspension(
 }
 
 /** Returns the standing approval that this change wrote, unless it has been renewed or removed since. */
-export function standingOfChange(state: State, changeId: Hex16): Standing | undefined {
+export function standingOfChange(state: State, changeId: Hex16): StandingInForce | undefined {
   if (state.governance.standing.size === 0) return undefined
   const [path = ''] = state.changes.get(changeId)?.paths ?? []
   const standing = isStandingPath(path)
@@ -76,7 +76,10 @@ export function standingOfChange(state: State, changeId: Hex16): Standing | unde
 }
 
 /** Each member of these groups can suspend it alone. Under rules without a veto, its possible approvers can. */
-export function suspendingGroups({ reader }: ReadContext, { change }: Standing): readonly Id[] {
+export function suspendingGroups(
+  { reader }: ReadContext,
+  { change }: StandingInForce,
+): readonly Id[] {
   const { rules, groups } = reader.binding(change)
   const withVeto = rules.flatMap(({ rule }) => rule.veto ?? []).map(({ group }) => group)
   return withVeto.length === 0 ? groups : sortedIds(new Set(withVeto))

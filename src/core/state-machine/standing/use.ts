@@ -30,7 +30,7 @@ import {
   endedPaths,
   findStanding,
   flagDeleted,
-  type Standing,
+  type StandingInForce,
 } from './in-force.js'
 import { checkReach } from './reach.js'
 import { checkStep } from './steps.js'
@@ -89,7 +89,7 @@ export function checkNotIdle(state: State, { ops }: ProposeBody): Refusal | null
 /** Reports whether a choice only undoes the last write of its paths. No choice undoes that in turn. */
 function goesBack(
   state: State,
-  { document, change: { suspended } }: Standing,
+  { document, change: { suspended } }: StandingInForce,
   { ops, lasts }: ProposeBody,
   partsOf: () => Parts,
 ): boolean {
@@ -113,7 +113,7 @@ function checkTime(state: State, { rules, effect }: BindingRules): Refusal | nul
   return refusal('OUTSIDE_WINDOW', machineText.outsideWindow, next === null ? undefined : { next })
 }
 
-/** Units that wait for their first values would start with nothing but the chosen ones. */
+/** Replicas that wait for their first values would start with nothing but the chosen ones. */
 function checkFirstValues(state: State, { ops }: ProposeBody): Refusal | null {
   for (const { path } of ops) {
     const staged = findUnfinishedBefore(state, { index: Infinity }, path)
@@ -141,7 +141,7 @@ function frozenFor(
 /** The stages must be exactly those of the rules. With longer ones, one person could hold the paths for any time. */
 function checkStagesOfChoice(
   context: ReadContext,
-  { name, document, activation }: Standing,
+  { name, document, activation }: StandingInForce,
   body: ProposeBody,
   binding: BindingRules,
 ): Refusal | null {

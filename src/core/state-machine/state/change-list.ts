@@ -9,7 +9,7 @@ import { isRollingOut, isUnderReview, waits, isTemporary, hasEnded } from './cha
 import { padded, type ChangeRow } from './records.js'
 import type { Table } from './table.js'
 
-export interface ListedChange {
+export interface IndexedChange {
   readonly changeId: Hex16
   readonly state: ChangeState
   readonly author: Id
@@ -63,7 +63,7 @@ export class ChangeList {
   }
 
   /** Yields the changes that were opened before a log index. */
-  *newestFirst(before = Number.MAX_SAFE_INTEGER): Generator<ListedChange> {
+  *newestFirst(before = Number.MAX_SAFE_INTEGER): Generator<IndexedChange> {
     const below = listed + padded(Math.min(before, Number.MAX_SAFE_INTEGER), 16)
     for (const { value } of this.recordIndex.descending(listed, below)) yield decodeEntry(value)
   }
@@ -72,7 +72,7 @@ export class ChangeList {
   *inOrder(
     order: ListOrder,
     behind?: ListPosition,
-  ): Generator<readonly [ListPosition, ListedChange]> {
+  ): Generator<readonly [ListPosition, IndexedChange]> {
     const { recordIndex } = this
     const prefix = order === 'opened' ? listed : `${order}/`
     const below = behind && prefix + behind.map(listKey).join(' ')
@@ -126,7 +126,7 @@ export class ChangeList {
 }
 
 /** Returns false only if none of its paths is `prefix` or under it. */
-export function mayTouch({ pathsBegin }: ListedChange, prefix: Path): boolean {
+export function mayTouch({ pathsBegin }: IndexedChange, prefix: Path): boolean {
   return pathsBegin.startsWith(prefix) || prefix.startsWith(pathsBegin)
 }
 
@@ -166,7 +166,7 @@ function encodeEntry(change: ChangeRow): string {
 }
 
 /** Parses a list entry. Ids and paths contain no space, comma or asterisk. */
-function decodeEntry(line: string): ListedChange {
+function decodeEntry(line: string): IndexedChange {
   const cut = line.indexOf('\n')
   const [changeId = '', state, author = '', timed, pathsBegin = '', ends = '', authors, at, took] =
     line.slice(0, cut).split(' ')

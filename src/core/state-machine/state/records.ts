@@ -21,7 +21,7 @@ import type {
   Selection,
   TallyBody,
   Tier,
-  UnitCounts,
+  ReplicaCounts,
 } from '../../approval/types.js'
 import type { Refusal } from '../../../base/errors.js'
 import { invariant } from '../../../base/invariant.js'
@@ -140,7 +140,7 @@ export interface ChangeRow extends Salted {
   readonly review?: Review
   /** Set when a staged change is activated, and kept after its last stage (feature level 7). */
   readonly rollout?: Rollout
-  /** Set once a majority of the voters has seen the units recover from its rollback (feature level 13). */
+  /** Set once a majority of the voters has seen the replicas recover from its rollback (feature level 13). */
   readonly recovery?: Recovery
   /** The name of the standing approval that it uses (feature level 16). */
   readonly standing?: Id
@@ -198,11 +198,11 @@ export interface Recovery {
   readonly at: Ms
   /** The detectors of the first majority, sorted. */
   readonly by: readonly Id[]
-  /** The time by which a majority of the nodes had seen the units healthy, on their own clocks. */
+  /** The time by which a majority of the nodes had seen the replicas healthy, on their own clocks. */
   readonly since: Ms
-  /** The time by which a majority of the nodes had seen a unit fail. */
+  /** The time by which a majority of the nodes had seen a replica fail. */
   readonly harmedAt?: Ms
-  readonly counts: UnitCounts
+  readonly counts: ReplicaCounts
 }
 
 export type Staged = ChangeRow & { readonly rollout: Rollout }
@@ -214,13 +214,13 @@ export interface Rollout {
   readonly seed?: Hex32
   /** When each stage so far began. The first begins with the activation. */
   readonly moves: readonly { readonly index: Revision; readonly at: Ms }[]
-  /** Set if the stages wait for reports of units: whom the shares have reached, in log order (feature level 13). */
+  /** Set if the stages wait for reports of replicas: whom the shares have reached, in log order (feature level 13). */
   readonly selections?: readonly (Selection & { readonly index: Revision; readonly at: Ms })[]
   /** The end of the current stage. Absent until the next Tick, and in the last stage, where `bake` applies. */
   readonly until?: Ms
   /** The temporary changes whose values it replaces, sorted (feature level 16). */
   readonly overTemporary?: readonly Hex16[]
-  /** The stages that ended before their time, because they cured failing units (feature level 16). */
+  /** The stages that ended before their time, because they cured failing replicas (feature level 16). */
   readonly cured?: readonly number[]
   /** Requests to pause or resume count from this log index on. Earlier ones are used up. */
   readonly wordsFrom: Revision

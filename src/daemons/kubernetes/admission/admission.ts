@@ -8,14 +8,14 @@ import { CopyReader, policyIfStale, type PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'
 import { nextExceptionEndMs } from './policy.js'
 import { policiesPrefix } from './policy-schema.js'
-import { readReview, reviewAnswer, type Review } from './review.js'
+import { readReview, reviewAnswer, type AdmissionReview } from './review.js'
 import { createAdmissionMetrics, createStatusServer, type AdmissionStatus } from './status.js'
 import { createWebhookServer, webhookPath } from './webhook-server.js'
 
 export interface AdmissionOptions extends Omit<CopyOptions, 'completed'> {
   /** The webhook's name. Its policy is at `/admission/<name>`. */
   readonly name: string
-  /** Its Kubernetes cluster as a unit of staged rollouts. Without one, a change arrives in its last stage. */
+  /** Its Kubernetes cluster as a replica of staged rollouts. Without one, a change arrives in its last stage. */
   readonly unit?: Reader | undefined
   /** The `host:port` of the webhook. `http` is that of the probes and metrics. */
   readonly listen: string
@@ -38,7 +38,7 @@ export type AdmissionEvent =
       readonly faults: readonly string[]
     }
   | ({ readonly event: 'decision'; readonly time: string; readonly revision: number } & Omit<
-      Review,
+      AdmissionReview,
       'object' | 'oldObject' | 'body'
     > &
       Pick<FinalDecision, 'allowed' | 'reason' | 'wouldDeny' | 'images'>)
@@ -135,7 +135,7 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
       ...(wouldDeny !== undefined && { wouldDeny }),
       ...request,
       images,
-      revision: copy.replica.view.revision,
+      revision: copy.edgeData.view.revision,
     })
     return reviewAnswer(review.uid, decision)
   }

@@ -6,7 +6,7 @@ import { admissionLimits } from './limits.js'
 import { exceptionFor, momentText, targetOf, type Policy } from './policy.js'
 import { approvalFor, sharedApproval } from './shared-approval.js'
 
-export type Verdict =
+export type ImageVerdict =
   | {
       readonly allowed: true
       readonly reason: 'approved'
@@ -43,7 +43,7 @@ export function checkImage(
   namespace: string,
   policy: Policy,
   current: AdmissionState,
-): Verdict {
+): ImageVerdict {
   if (image === null || image.length > admissionLimits.imageLengthMax) return notAnImage
   const verdict = checkApproval(image, namespace, policy, current)
   if (verdict.reason === 'approved') return verdict
@@ -91,7 +91,7 @@ function checkApproval(
   namespace: string,
   policy: Policy,
   current: AdmissionState,
-): Verdict {
+): ImageVerdict {
   if (!plainImage.test(image)) return notAnImage
   const target = targetOf(policy, namespace)
   if (target === null) {

@@ -11,14 +11,14 @@ import {
 } from '../../../domain/kubernetes/index.js'
 import { membersOf } from '../../../base/unknown-json.js'
 import { escapeLine, escapeSentence } from '../../../domain/wording/index.js'
-import { checkImage, copyAge, nameReader, type Verdict } from './check-image.js'
+import { checkImage, copyAge, nameReader, type ImageVerdict } from './check-image.js'
 import { holdToRelease, type Passed } from './hold-to-release.js'
 import { isNamedIn } from '../../../domain/kubernetes/comparison/index.js'
 import { onlyWarns } from './policy.js'
 import { policyIfStale, type AdmissionState, type PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'
 import { editsTemplate } from './review-parts.js'
-import { tooManyValues, type Answer, type Review } from './review.js'
+import { tooManyValues, type AdmissionAnswer, type AdmissionReview } from './review.js'
 
 const { imagesMax, imagesShownMax, imageLengthMax, valuesReadMax } = admissionLimits
 
@@ -42,7 +42,7 @@ export const denyingReasons = [
 type Allowing = (typeof allowingReasons)[number]
 type Denying = (typeof denyingReasons)[number]
 
-export interface Decision extends Answer {
+export interface AdmissionDecision extends AdmissionAnswer {
   readonly reason: Allowing | Denying
   /** The images that are new in the object. */
   readonly images: readonly CheckedImage[]
@@ -54,7 +54,7 @@ interface CheckedImage extends ImageUse {
 }
 
 interface Checked extends ImageUse {
-  readonly verdict: Verdict | Replacement
+  readonly verdict: ImageVerdict | Replacement
 }
 
 interface Replacement {
@@ -69,13 +69,13 @@ export function imageFieldsOf(kind: string, { state }: AdmissionState): ImageFie
   return builtInKinds.get(kind) ?? ofPolicy ?? (kind === 'ConfigMap' ? noImages : undefined)
 }
 
-export interface FinalDecision extends Decision {
+export interface FinalDecision extends AdmissionDecision {
   /** The reason of the denial that became a warning. */
-  readonly wouldDeny?: Decision['reason']
+  readonly wouldDeny?: AdmissionDecision['reason']
 }
 
 /** Turns a denial into warnings in the namespaces of `warnOnly`. Without a valid policy, the denial stands. */
-export function decideOrWarn(review: Review, current: AdmissionState): FinalDecision {
+export function decideOrWarn(review: AdmissionReview, current: AdmissionState): FinalDecision {
   const decision = decide(review, current)
   const { state, policyPath } = current
   if (decision.allowed || state.kind !== 'active' || !onlyWarns(state.policy, review.namespace)) {
@@ -91,7 +91,7 @@ export function decideOrWarn(review: Review, current: AdmissionState): FinalDeci
   return { ...decision, allowed: true, reason: 'warn-only', wouldDeny, message: '', warnings }
 }
 
-export function decide(review: Review, current: AdmissionState): Decision {
+export function decide(review: AdmissionReview, current: AdmissionState): AdmissionDecision {
   const { operation, kind, object, namespace } = review
   if (operation === 'DELETE' || operation === 'CONNECT') return allow('no-images')
   if (object === tooManyValues) {
@@ -160,7 +160,10 @@ export function decide(review: Review, current: AdmissionState): Decision {
 }
 
 /** Adds what the comparison with the release found to the decision about the images. */
-function withRelease(decision: Decision, { changeId, despite }: Passed): Decision {
+function withRelease(
+  decision: AdmissionDecision,
+  { changeId, despite }: Passed,
+): AdmissionDecision {
   if (!decision.allowed) return decision
   const reasons = [decision.reason, despite?.reason, changeId === undefined ? null : 'approved']
   return {
@@ -176,7 +179,7 @@ function keyOf({ place, image }: ImageUse): string {
   return JSON.stringify([place, image])
 }
 
-function conclude(checked: readonly Checked[], current: AdmissionState): Decision {
+function conclude(checked: readonly Checked[], current: AdmissionState): AdmissionDecision {
   const images = checked.map(({ place, image, verdict }) => ({
     place: shortPlace(place),
     image: image?.slice(0, imageLengthMax) ?? null,
@@ -208,7 +211,10 @@ function conclude(checked: readonly Checked[], current: AdmissionState): Decisio
 }
 
 /** The policy's faults go only to the log, because the person who deploys may not be allowed to read the policy. */
-function withoutPolicy(kind: Exclude<PolicyState['kind'], 'active'>, path: string): Decision {
+function withoutPolicy(
+  kind: Exclude<PolicyState['kind'], 'active'>,
+  path: string,
+): AdmissionDecision {
   switch (kind) {
     case 'starting':
       return deny('starting', 'The webhook does not have the approvals yet. Try again shortly.')
@@ -241,10 +247,10 @@ function truncated(lines: readonly string[]): readonly string[] {
 
 const nothing = { warnings: [], changes: [], images: [] } as const
 
-function allow(reason: Allowing): Decision {
+function allow(reason: Allowing): AdmissionDecision {
   return { allowed: true, reason, message: '', ...nothing }
 }
 
-function deny(reason: Denying, message: string): Decision {
+function deny(reason: Denying, message: string): AdmissionDecision {
   return { allowed: false, reason, message: escapeSentence(message), ...nothing }
 }

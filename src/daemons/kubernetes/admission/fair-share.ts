@@ -3,7 +3,7 @@
  * idle connections could lock out the API server. So the address that holds the most loses its oldest claim instead.
  */
 
-export interface Claim {
+export interface ShareClaim {
   readonly address: string
   readonly evicted: () => void
 }
@@ -11,7 +11,7 @@ export interface Claim {
 interface Holder {
   total: number
   /** The amount of each claim, oldest claim first. */
-  readonly claims: Map<Claim, number>
+  readonly claims: Map<ShareClaim, number>
 }
 
 export class FairShare {
@@ -24,10 +24,10 @@ export class FairShare {
   }
 
   /** Adds to a claim, then evicts claims until the total fits. This claim may be evicted too. */
-  add(claim: Claim, amount: number): void {
+  add(claim: ShareClaim, amount: number): void {
     const holder = this.#holders.get(claim.address) ?? {
       total: 0,
-      claims: new Map<Claim, number>(),
+      claims: new Map<ShareClaim, number>(),
     }
     this.#holders.set(claim.address, holder)
     holder.claims.set(claim, (holder.claims.get(claim) ?? 0) + amount)
@@ -37,13 +37,13 @@ export class FairShare {
   }
 
   /** Makes the claim the newest of its address. */
-  renew(claim: Claim): void {
+  renew(claim: ShareClaim): void {
     const amount = this.release(claim)
     if (amount > 0) this.add(claim, amount)
   }
 
   /** Returns the claim's amount. */
-  release(claim: Claim): number {
+  release(claim: ShareClaim): number {
     const holder = this.#holders.get(claim.address)
     const amount = holder?.claims.get(claim)
     if (holder === undefined || amount === undefined) return 0

@@ -14,7 +14,7 @@ import {
   childDifference,
   dataDifference,
   isNamedIn,
-  nameOf,
+  itemName,
   own,
   runsImagesOf,
   workloadDifference,
@@ -25,7 +25,7 @@ import type { ReleasePolicy } from './policy-schema.js'
 import { targetOf, type Policy } from './policy.js'
 import type { Releases } from './release-history.js'
 import { editsData, scalingOf, wholeObject } from './review-parts.js'
-import { tooManyValues, type Review } from './review.js'
+import { tooManyValues, type AdmissionReview } from './review.js'
 import { policyIfStale, type AdmissionState } from './state.js'
 
 export type ReleaseVerdict = Passed | Denied
@@ -49,7 +49,7 @@ interface Denied {
 }
 
 interface Case extends Releases {
-  readonly review: Review
+  readonly review: AdmissionReview
   readonly target: string
   readonly policy: Policy
   readonly rules: ReleasePolicy
@@ -70,7 +70,7 @@ const madeByControllers: ReadonlySet<string> = new Set(['Pod', 'ReplicaSet.apps'
 
 /** `isEdited`: the request creates the object, edits its pod template, or gives a pod a new image. */
 export function holdToRelease(
-  review: Review,
+  review: AdmissionReview,
   isEdited: boolean,
   current: AdmissionState,
 ): ReleaseVerdict {
@@ -176,7 +176,7 @@ function made(at: Case, allowed: readonly (Pick<Release, 'objects'> | null)[]): 
 const ifInjected =
   'If a webhook adds it, name it under `releases.injected` in the admission policy. '
 
-function isOwnController({ user }: Review): boolean {
+function isOwnController({ user }: AdmissionReview): boolean {
   return ownControllers.has(user)
 }
 
@@ -212,7 +212,7 @@ function ownersOf(object: unknown, policy: Policy): readonly KindAndName[] {
   if (owner === undefined) return []
   const [group = '', version] = textOf(own(owner, 'apiVersion')).split('/', 2)
   const kind = `${textOf(own(owner, 'kind'))}${version === undefined ? '' : `.${group}`}`
-  return withParents(kind, nameOf(owner), policy)
+  return withParents(kind, itemName(owner), policy)
 }
 
 /** Adds the workloads that an object can come from. A ReplicaSet and a Job are named after theirs. */

@@ -2,7 +2,7 @@
 import type { IncomingMessage, Server, ServerOptions } from 'node:http'
 import type { Socket } from 'node:net'
 import { CountersignError } from '../../../base/errors.js'
-import { FairShare, type Claim } from './fair-share.js'
+import { FairShare, type ShareClaim } from './fair-share.js'
 import { admissionLimits } from './limits.js'
 
 const { reviewBytesMax, reviewPiecesMax, requestTimeoutMs } = admissionLimits
@@ -17,12 +17,15 @@ export const deadlines: ServerOptions = {
 export function limitConnections(server: Server, max: number): void {
   const share = new FairShare(max)
   // A TLS request has a different socket object than its TCP connection, so they are matched by their endpoints.
-  const claims = new Map<string, Claim>()
+  const claims = new Map<string, ShareClaim>()
   const endsOf = ({ remoteAddress, remotePort, localAddress }: Socket): string =>
     [remoteAddress, remotePort, localAddress].join(' ')
   server.on('connection', (socket: Socket) => {
     const ends = endsOf(socket)
-    const claim: Claim = { address: socket.remoteAddress ?? '', evicted: () => socket.destroy() }
+    const claim: ShareClaim = {
+      address: socket.remoteAddress ?? '',
+      evicted: () => socket.destroy(),
+    }
     claims.set(ends, claim)
     socket.once('close', () => {
       share.release(claim)
@@ -47,7 +50,7 @@ export function readBody(request: IncomingMessage, share: FairShare): Promise<Bu
   return new Promise((resolve, reject) => {
     const pieces: Buffer[] = []
     let bytes = 0
-    const claim: Claim = {
+    const claim: ShareClaim = {
       address: request.socket.remoteAddress ?? '',
       evicted() {
         fail(new CountersignError('BUSY', 'Too many large reviews are arriving at once.'))

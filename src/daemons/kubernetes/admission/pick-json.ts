@@ -4,22 +4,29 @@
  */
 
 /** The members to read from an object, and the selection for each item of a list. */
-export interface Selection {
-  readonly members: { readonly name: string; readonly bytes: Buffer; readonly inner: Selection }[]
-  items?: Selection
+export interface JsonSelection {
+  readonly members: {
+    readonly name: string
+    readonly bytes: Buffer
+    readonly inner: JsonSelection
+  }[]
+  items?: JsonSelection
   /** If true, the value is returned as the Buffer of its text. */
   isText?: boolean
 }
 
 /** Fields are written as `spec.steps[].image`, where `[]` stands for each item of a list. */
-export function selectionOf(fields: readonly string[], as: 'value' | 'text' = 'value'): Selection {
-  const root: Selection = { members: [] }
+export function selectionOf(
+  fields: readonly string[],
+  as: 'value' | 'text' = 'value',
+): JsonSelection {
+  const root: JsonSelection = { members: [] }
   for (const field of fields) {
     let selection = root
     for (const step of field.split('.')) {
       const name = step.replace('[]', '')
       const known = selection.members.find((member) => member.name === name)
-      const inner: Selection = known?.inner ?? { members: [] }
+      const inner: JsonSelection = known?.inner ?? { members: [] }
       if (known === undefined) selection.members.push({ name, bytes: Buffer.from(name), inner })
       selection = name === step ? inner : (inner.items ??= { members: [] })
     }
@@ -36,7 +43,7 @@ export class TooManyValues extends Error {
  * Returns the same as `JSON.parse`, without the members and items that are not selected. Throws SyntaxError, or {@link
  * TooManyValues} as soon as it has read more than `valuesMax` values.
  */
-export function pickJson(text: Buffer, selection: Selection, valuesMax: number): unknown {
+export function pickJson(text: Buffer, selection: JsonSelection, valuesMax: number): unknown {
   return new Picker(text, valuesMax).whole(selection)
 }
 
@@ -64,7 +71,7 @@ class Picker {
     this.#valuesLeft = valuesMax
   }
 
-  whole(selection: Selection): unknown {
+  whole(selection: JsonSelection): unknown {
     const value = this.#value(selection)
     if (this.#peek() !== end) throw this.#unexpected()
     return value
@@ -81,7 +88,7 @@ class Picker {
   }
 
   /** The recursion depth is bounded by the selection, not by the text. */
-  #value(selection: Selection): unknown {
+  #value(selection: JsonSelection): unknown {
     this.#count()
     const first = this.#peek()
     const start = this.#at
@@ -95,7 +102,7 @@ class Picker {
     return first === openList ? [] : this.#parseFrom(start)
   }
 
-  #object({ members }: Selection): object {
+  #object({ members }: JsonSelection): object {
     const object = Object.create(null) as Record<string, unknown>
     this.#at += 1
     if (this.#takes(closeObject)) return object
@@ -109,7 +116,7 @@ class Picker {
     return object
   }
 
-  #list(items: Selection): unknown[] {
+  #list(items: JsonSelection): unknown[] {
     const list: unknown[] = []
     this.#at += 1
     if (this.#takes(closeList)) return list
@@ -120,7 +127,7 @@ class Picker {
   }
 
   /** Reads a member name. It is decoded only if it has an escape, because an object can have a million names. */
-  #member(members: Selection['members']): Selection['members'][number] | undefined {
+  #member(members: JsonSelection['members']): JsonSelection['members'][number] | undefined {
     if (this.#peek() !== quote) throw this.#unexpected()
     const start = this.#at
     if (this.#skipString()) {

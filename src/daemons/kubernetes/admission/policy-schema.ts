@@ -20,7 +20,7 @@ export interface ReleasePolicy {
 }
 
 /** A policy that has passed the schema. */
-export interface PolicyDocument {
+export interface AdmissionPolicyDocument {
   readonly format: 1
   readonly namespaces: Readonly<Record<string, string>>
   readonly warnOnly?: readonly string[]

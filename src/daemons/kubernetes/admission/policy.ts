@@ -21,7 +21,7 @@ import { isNamedIn } from '../../../domain/kubernetes/comparison/index.js'
 import {
   policySchema,
   type FailMode,
-  type PolicyDocument,
+  type AdmissionPolicyDocument,
   type ReleasePolicy,
 } from './policy-schema.js'
 
@@ -92,7 +92,7 @@ export function readPolicy(value: Json): ReadPolicy {
   const faults = report.faults.map(withForm)
   if (faults.length > 0) return { policy: null, faults }
   const fault: Fault = (place, why) => faults.push(`${place} ${why}`)
-  const document = value as unknown as PolicyDocument
+  const document = value as unknown as AdmissionPolicyDocument
   const { afterMinutes, fail } = document.stale ?? usualStale
   const policy = {
     targets: targetsIn(document, fault),
@@ -164,7 +164,7 @@ export function usesTarget(policy: Policy, target: string): boolean {
 /** Leaves out the items that have a fault. */
 function validItems(
   field: 'warnOnly' | 'sharedTargets',
-  document: PolicyDocument,
+  document: AdmissionPolicyDocument,
   fault: Fault,
 ): readonly string[] {
   const isValid = field === 'warnOnly' ? (text: string) => namespacePattern.test(text) : isTarget
@@ -175,7 +175,7 @@ function validItems(
 }
 
 /** An invalid target is kept. Without it, its namespace would get the target of a wider pattern. */
-function targetsIn({ namespaces }: PolicyDocument, fault: Fault): Policy['targets'] {
+function targetsIn({ namespaces }: AdmissionPolicyDocument, fault: Fault): Policy['targets'] {
   for (const [name, target] of Object.entries(namespaces)) {
     const place = `namespaces.${name.slice(0, 64)}`
     if (!namespacePattern.test(name)) fault(place, notNamespace)
@@ -188,7 +188,10 @@ function targetsIn({ namespaces }: PolicyDocument, fault: Fault): Policy['target
 
 const notNamespace = `is not ${forms['warnOnly[]']}`
 
-function exceptionsIn({ exceptions = [] }: PolicyDocument, fault: Fault): Policy['exceptions'] {
+function exceptionsIn(
+  { exceptions = [] }: AdmissionPolicyDocument,
+  fault: Fault,
+): Policy['exceptions'] {
   return exceptions.flatMap(({ until, ...exception }, at) => {
     const untilMs = until === undefined ? Infinity : momentOf(until)
     const checks = [
@@ -224,7 +227,7 @@ export function momentText(ms: number): string {
 }
 
 /** A mistyped namespace would be held to nothing, so with such a fault all of them are held. */
-function releasesIn({ releases }: PolicyDocument, fault: Fault): Policy['releases'] {
+function releasesIn({ releases }: AdmissionPolicyDocument, fault: Fault): Policy['releases'] {
   if (releases === undefined) return null
   if (releases.namespaces.every((one) => namespacePattern.test(one))) return releases
   fault('releases.namespaces', exceptionFaults.namespaces)
@@ -232,7 +235,7 @@ function releasesIn({ releases }: PolicyDocument, fault: Fault): Policy['release
 }
 
 /** A kind with a fault is left out, so its objects are denied as unknown. */
-function kindsIn({ kinds = [] }: PolicyDocument, fault: Fault): Policy['kinds'] {
+function kindsIn({ kinds = [] }: AdmissionPolicyDocument, fault: Fault): Policy['kinds'] {
   const names = kinds.map(kindName)
   const valid = new Map<string, ImageFields>()
   for (const [at, entry] of kinds.entries()) {

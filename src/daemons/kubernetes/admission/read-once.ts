@@ -41,13 +41,13 @@ export async function readOnce(options: ReadOnceOptions): Promise<AdmissionState
 }
 
 async function completion(copy: Copy, patienceMs: number, signal: AbortSignal): Promise<void> {
-  const { replica, follower } = copy
-  let progress = { revision: replica.view.revision, atMs: performance.now() }
-  while (replica.confirmed === null) {
+  const { edgeData, follower } = copy
+  let progress = { revision: edgeData.view.revision, atMs: performance.now() }
+  while (edgeData.confirmed === null) {
     if (signal.aborted) {
       throw signal.reason instanceof CountersignError ? signal.reason : cancelled('Interrupted.')
     }
-    const { revision } = replica.view
+    const { revision } = edgeData.view
     if (revision !== progress.revision) progress = { revision, atMs: performance.now() }
     if (performance.now() - progress.atMs > patienceMs) {
       const message = 'No node sent the approvals and a checkpoint in time.'

@@ -24,12 +24,12 @@ export class ReleaseHistory {
     this.#byTarget.clear()
   }
 
-  of(target: string, view: Copy['replica']['view'], unit: Reader | undefined): Releases {
+  of(target: string, view: Copy['edgeData']['view'], replica: Reader | undefined): Releases {
     const known = this.#byTarget.get(target)
     if (known !== undefined) return known
     const path = releasePath(target)
-    const entry = view.get(path, unit)
-    const earlier = [...view.catchUp(0, path, unit)]
+    const entry = view.get(path, replica)
+    const earlier = [...view.catchUp(0, path, replica)]
       .flatMap((batches) => batches.flatMap(({ written }) => written))
       .filter((one) => 'value' in one.content && one.modRevision !== entry?.modRevision)
       .slice(-admissionLimits.earlierReleasesMax)

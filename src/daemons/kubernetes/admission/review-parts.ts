@@ -3,20 +3,23 @@ import { isDeepStrictEqual } from 'node:util'
 import { templateAround, type ImageFields } from '../../../domain/kubernetes/index.js'
 import { membersOf, textOf } from '../../../base/unknown-json.js'
 import { admissionLimits } from './limits.js'
-import { parseBounded, selectionOf, type Selection } from './pick-json.js'
-import { pick, tooManyValues, type Review } from './review.js'
+import { parseBounded, selectionOf, type JsonSelection } from './pick-json.js'
+import { pick, tooManyValues, type AdmissionReview } from './review.js'
 
 const inBoth = (fields: readonly string[]): readonly string[] =>
   fields.flatMap((field) => [`request.object.${field}`, `request.oldObject.${field}`])
 
-function requestIn({ body }: Review, selection: Selection): Readonly<Record<string, unknown>> {
+function requestIn(
+  { body }: AdmissionReview,
+  selection: JsonSelection,
+): Readonly<Record<string, unknown>> {
   return membersOf(membersOf(pick(body, selection))['request'])
 }
 
 const whole = selectionOf(['request.object'], 'text')
 
 /** Returns the object with all its fields, or {@link tooManyValues}. */
-export function wholeObject(review: Review): unknown {
+export function wholeObject(review: AdmissionReview): unknown {
   const { object } = requestIn(review, whole)
   if (!Buffer.isBuffer(object)) return tooManyValues
   try {
@@ -27,10 +30,10 @@ export function wholeObject(review: Review): unknown {
   }
 }
 
-const templates = new WeakMap<ImageFields, Selection>()
+const templates = new WeakMap<ImageFields, JsonSelection>()
 
 /** Reports whether an update changes what new pods are made from. */
-export function editsTemplate(review: Review, fields: ImageFields): boolean {
+export function editsTemplate(review: AdmissionReview, fields: ImageFields): boolean {
   if (fields.podSpecs.length === 0) return false
   let selection = templates.get(fields)
   if (selection === undefined) {
@@ -43,12 +46,12 @@ export function editsTemplate(review: Review, fields: ImageFields): boolean {
 
 const data = selectionOf(inBoth(['data', 'binaryData', 'immutable']), 'text')
 
-export function editsData(review: Review): boolean {
+export function editsData(review: AdmissionReview): boolean {
   return edits(review, data)
 }
 
 /** The API server writes both objects in the same way, so their texts can be compared without parsing them. */
-function edits(review: Review, selection: Selection): boolean {
+function edits(review: AdmissionReview, selection: JsonSelection): boolean {
   const { object, oldObject } = requestIn(review, selection)
   return object === undefined || !isDeepStrictEqual(object, oldObject)
 }
@@ -62,7 +65,7 @@ export interface Scaling {
   readonly to: number
 }
 
-export function scalingOf(review: Review): Scaling {
+export function scalingOf(review: AdmissionReview): Scaling {
   const { resource, object, oldObject } = requestIn(review, scaling)
   // A Scale leaves out a count of 0.
   const replicasOf = (one: unknown): number => {

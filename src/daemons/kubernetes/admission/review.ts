@@ -3,13 +3,13 @@ import { CountersignError } from '../../../base/errors.js'
 import { fieldsReadFor, kindName, type ImageFields } from '../../../domain/kubernetes/index.js'
 import { membersOf, textOf } from '../../../base/unknown-json.js'
 import { admissionLimits } from './limits.js'
-import { pickJson, selectionOf, TooManyValues, type Selection } from './pick-json.js'
+import { pickJson, selectionOf, TooManyValues, type JsonSelection } from './pick-json.js'
 
 const head = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview' } as const
 /** The longest name of a Kubernetes object or group. */
 const nameLengthMax = 253
 
-export interface Review {
+export interface AdmissionReview {
   readonly uid: string
   readonly operation: string
   readonly kind: string
@@ -26,7 +26,7 @@ export interface Review {
   readonly body: Buffer
 }
 
-export interface Answer {
+export interface AdmissionAnswer {
   readonly allowed: boolean
   readonly reason: string
   /** The reason for a denial, for people. Empty if the object is allowed. */
@@ -64,7 +64,7 @@ const headSelection = selectionOf([
 export function readReview(
   body: Buffer,
   fieldsOf: (kind: string) => ImageFields | undefined,
-): Review {
+): AdmissionReview {
   const { apiVersion, kind: type, request: given } = membersOf(pick(body, headSelection))
   const request = membersOf(given)
   const [uid, namespace] = [textOf(request['uid']), textOf(request['namespace'])]
@@ -95,9 +95,12 @@ export function readReview(
   }
 }
 
-const selections = new WeakMap<ImageFields, Selection>()
+const selections = new WeakMap<ImageFields, JsonSelection>()
 
-function objectsIn(body: Buffer, fields: ImageFields): Pick<Review, 'object' | 'oldObject'> {
+function objectsIn(
+  body: Buffer,
+  fields: ImageFields,
+): Pick<AdmissionReview, 'object' | 'oldObject'> {
   const selection =
     selections.get(fields) ??
     selectionOf(
@@ -113,7 +116,7 @@ function objectsIn(body: Buffer, fields: ImageFields): Pick<Review, 'object' | '
   return { object, oldObject }
 }
 
-export function pick(body: Buffer, selection: Selection): unknown {
+export function pick(body: Buffer, selection: JsonSelection): unknown {
   try {
     return pickJson(body, selection, admissionLimits.valuesReadMax)
   } catch (thrown) {
@@ -123,7 +126,7 @@ export function pick(body: Buffer, selection: Selection): unknown {
   }
 }
 
-export function reviewAnswer(uid: string, answer: Answer): object {
+export function reviewAnswer(uid: string, answer: AdmissionAnswer): object {
   const { allowed, reason, message, warnings, changes } = answer
   const response = {
     uid,

@@ -1,17 +1,17 @@
 /** Lists what runs in a Kubernetes cluster and would be denied if it were created again, as the webhook decides it. */
 import { builtInKinds, kindName } from '../../../domain/kubernetes/index.js'
 import { listOf, membersOf, textOf } from '../../../base/unknown-json.js'
-import { decide, denyingReasons, imageFieldsOf, type Decision } from './decide.js'
+import { decide, denyingReasons, imageFieldsOf, type AdmissionDecision } from './decide.js'
 import type { KubernetesObject } from './listed-objects.js'
 import { exceptionFor, momentText, onlyWarns, targetOf, type Policy } from './policy.js'
 import { readReview } from './review.js'
 import type { AdmissionState } from './state.js'
 
 /** One thing to fix in one namespace: an image, or what `message` says. */
-export interface Finding {
+export interface RunningFinding {
   readonly namespace: string
   readonly target: string | null
-  readonly reason: Decision['reason']
+  readonly reason: AdmissionDecision['reason']
   readonly image: string | null
   /** The webhook's answer for the first such object. */
   readonly message: string
@@ -31,12 +31,12 @@ export interface RunningReport {
   readonly idle: number
   /** The counts of the kinds whose images the policy cannot find. */
   readonly unknownKinds: Readonly<Record<string, number>>
-  readonly denied: readonly Finding[]
+  readonly denied: readonly RunningFinding[]
   /** Admitted only by an exception, or as a replacement. */
-  readonly tolerated: readonly Finding[]
+  readonly tolerated: readonly RunningFinding[]
 }
 
-type Problem = Pick<Finding, 'reason' | 'image'> & { readonly place: string }
+type Problem = Pick<RunningFinding, 'reason' | 'image'> & { readonly place: string }
 
 const denying: ReadonlySet<string> = new Set(denyingReasons)
 
@@ -52,7 +52,7 @@ export async function checkRunning(
     ageMs: 0,
     state: { kind: 'active', policy, faults: [] },
   }
-  const findings = new Map<string, Finding>()
+  const findings = new Map<string, RunningFinding>()
   const owners = new Owners()
   const unknownKinds = new Map<string, number>()
   const counts = { checked: 0, idle: 0 }
@@ -67,7 +67,7 @@ export async function checkRunning(
       counts.checked += 1
       const review = readReview(creationOf(object, policy), (one) => imageFieldsOf(one, current))
       const decision = decide(review, current)
-      const own = new Set<Finding>()
+      const own = new Set<RunningFinding>()
       for (const problem of problemsIn(decision)) {
         const finding = kept(findingOf(problem, decision, review.namespace, policy), findings)
         const digest = runningDigest(object, problem)
@@ -142,7 +142,7 @@ function makerOf(object: KubernetesObject, { releases }: Policy): string {
   return releases?.controllers?.[0] ?? ''
 }
 
-function problemsIn({ allowed, reason, images }: Decision): readonly Problem[] {
+function problemsIn({ allowed, reason, images }: AdmissionDecision): readonly Problem[] {
   const ofImages = images.filter((image) => image.reason !== 'approved')
   const isExplained = ofImages.some((image) => image.reason === reason)
   const isFine = allowed && reason !== 'replacement'
@@ -151,10 +151,10 @@ function problemsIn({ allowed, reason, images }: Decision): readonly Problem[] {
 
 function findingOf(
   { reason, image }: Problem,
-  { message, warnings }: Decision,
+  { message, warnings }: AdmissionDecision,
   namespace: string,
   policy: Policy,
-): Finding {
+): RunningFinding {
   const exception = reason === 'exception' ? exceptionFor(policy, namespace, image ?? '') : null
   const untilMs = exception?.untilMs ?? Infinity
   return {
@@ -172,7 +172,7 @@ function findingOf(
 }
 
 /** Returns the equal finding that is already kept, or else keeps this one. */
-function kept(finding: Finding, findings: Map<string, Finding>): Finding {
+function kept(finding: RunningFinding, findings: Map<string, RunningFinding>): RunningFinding {
   const { namespace, reason, image, message } = finding
   const key = [namespace, reason, image ?? message].join('\n')
   const known = findings.get(key) ?? finding

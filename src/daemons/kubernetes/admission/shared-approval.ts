@@ -1,10 +1,10 @@
 /** Finds the approval of a digest in a target's own approvals, and in those of the policy's shared targets. */
 import type { DeploymentKey, Digest } from '../../../domain/deployments/index.js'
 import type { Policy } from './policy.js'
-import type { AdmissionState, Approval } from './state.js'
+import type { AdmissionState, KnownApproval } from './state.js'
 
 export interface FoundApproval {
-  readonly approval: Approval
+  readonly approval: KnownApproval
   /** Where the deciding value is. */
   readonly key: DeploymentKey
 }
@@ -33,6 +33,6 @@ export function sharedApproval(
     key: { target, digest },
     approval: current.approvalOf({ target, digest }),
   }))
-  const first = (kind: Approval['kind']) => all.find(({ approval }) => approval.kind === kind)
+  const first = (kind: KnownApproval['kind']) => all.find(({ approval }) => approval.kind === kind)
   return first('revoked') ?? first('restricted') ?? first('approved') ?? null
 }

@@ -19,7 +19,7 @@ export type PolicyState =
   /** `starting`: the copy is not complete yet. `restricted`: the webhook may not read the path. */
   | { readonly kind: 'starting' | 'missing' | 'restricted' }
 
-export type Approval =
+export type KnownApproval =
   | { readonly kind: 'approved'; readonly changeId: string }
   | { readonly kind: 'restricted' }
   | NotApproved
@@ -31,7 +31,7 @@ export interface AdmissionState {
   readonly ageMs: number
   /** True if this process has long waited for a newer checkpoint. No restart or wrong clock then explains the age. */
   readonly isCutOff: boolean
-  approvalOf(key: DeploymentKey): Approval
+  approvalOf(key: DeploymentKey): KnownApproval
   releasesOf(target: string): Releases | 'restricted'
 }
 
@@ -44,7 +44,7 @@ interface Sources {
   readonly policyPath: Path
   /** The person that the copy reads as, or null for anonymous reads. */
   readonly reader: Id | null
-  /** The unit whose stage counts. Without one, a staged change counts in its last stage. */
+  /** The replica whose stage counts. Without one, a staged change counts in its last stage. */
   readonly unit?: Reader | undefined
   /** The time since the copy last got a newer checkpoint, or since the start. */
   readonly silentMs: () => number
@@ -74,21 +74,21 @@ export class CopyReader {
       policyPath,
       state: this.#policyState(),
       nowMs,
-      ageMs: copy.replica.ageMs(nowMs),
+      ageMs: copy.edgeData.ageMs(nowMs),
       isCutOff: silentMs() > admissionLimits.silenceMs,
       approvalOf: (key) => this.#approvalOf(key),
       releasesOf: (target) =>
         this.#mayRead(releasePath(target))
-          ? this.#releases.of(target, copy.replica.view, unit)
+          ? this.#releases.of(target, copy.edgeData.view, unit)
           : 'restricted',
     }
   }
 
   #policyState(): PolicyState {
     const { copy, policyPath, unit } = this.#sources
-    if (copy.replica.confirmed === null) return { kind: 'starting' }
+    if (copy.edgeData.confirmed === null) return { kind: 'starting' }
     if (!this.#mayRead(policyPath)) return { kind: 'restricted' }
-    const entry = copy.replica.view.get(policyPath, unit)
+    const entry = copy.edgeData.view.get(policyPath, unit)
     if (entry === undefined) return { kind: 'missing' }
     let state = this.#policies.get(entry)
     if (state === undefined) {
@@ -103,12 +103,12 @@ export class CopyReader {
     return state
   }
 
-  #approvalOf(key: DeploymentKey): Approval {
-    const { view } = this.#sources.copy.replica
+  #approvalOf(key: DeploymentKey): KnownApproval {
+    const { view } = this.#sources.copy.edgeData
     const path = deploymentPath(key)
     if (!this.#mayRead(path)) return { kind: 'restricted' }
     const entry = view.get(path, this.#sources.unit)
-    // A staged revocation may have reached this unit before the others.
+    // A staged revocation may have reached this replica before the others.
     const isGone = view.isDeleted(path) || view.get(path) !== undefined
     const deleted = isGone ? ({ path, content: { kind: 'deleted' } } as const) : null
     const found = checkDeployment(entry ?? deleted, key)
@@ -118,11 +118,11 @@ export class CopyReader {
   /** The copy keeps values from before a path was restricted, but misses later revocations. Do not use them. */
   #mayRead(path: Path): boolean {
     const { copy, reader } = this.#sources
-    const { view } = copy.replica
+    const { view } = copy.edgeData
     this.#isOpen ??= view.filterFor(
       reader !== null && isActivePerson(view, reader) ? reader : null,
     ).sees
     // A skipped change may be a revocation too.
-    return this.#isOpen(path) && copy.replica.skipped.skips.at(path) === undefined
+    return this.#isOpen(path) && copy.edgeData.skipped.skips.at(path) === undefined
   }
 }

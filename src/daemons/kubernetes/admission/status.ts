@@ -11,7 +11,7 @@ import {
   type RouteRow,
 } from '../../../server/api/http/index.js'
 import { addApprovalRoutes, approvalRoutes } from './approval-answer.js'
-import { allowingReasons, denyingReasons, type Decision } from './decide.js'
+import { allowingReasons, denyingReasons, type AdmissionDecision } from './decide.js'
 import { deadlines, limitConnections } from './in-flight.js'
 import type { AdmissionState, PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'
@@ -111,7 +111,7 @@ const gauges: readonly GaugeRow<AdmissionStatus>[] = [
 
 export interface AdmissionMetrics {
   readonly registry: Registry
-  decided(decision: Decision, seconds: number): void
+  decided(decision: AdmissionDecision, seconds: number): void
   refused(): void
 }
 

@@ -3,13 +3,19 @@ import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { releasePath } from '../../../domain/kubernetes/index.js'
 import { messageOf } from '../../../base/errors.js'
-import type { Attempt, Configuration, Memory, ReleasePlan, Run } from '../../file-agent/index.js'
+import type {
+  InstallAttempt,
+  InstalledConfiguration,
+  AgentMemory,
+  ReleasePlan,
+  CompletedRun,
+} from '../../file-agent/index.js'
 import { engineOf } from './engines/helm-command.js'
 import { Kubectl } from './kubectl.js'
 import { findLeftovers, mustBeKept } from './leftovers.js'
 import { digestOf, keyOf, referenceTo, union } from './objects.js'
 import { objectsIn, type ReleaseObjects } from './read-objects.js'
-import { Rollout, type Obstacle } from './rollout.js'
+import { ReleaseRollout, type ReleaseObstacle } from './rollout.js'
 import { findOccasion, routeOf } from './route.js'
 
 /** Time for which an apply is refused. Exceeded: the replica reports `refused`. See docs/reference/limits.md#applying-releases. */
@@ -20,14 +26,14 @@ const releasesRememberedMax = 8
 
 export interface ApplyOptions {
   readonly plan: ReleasePlan
-  readonly memory: Memory
+  readonly memory: AgentMemory
   readonly isOnce: boolean
   readonly variables: Readonly<NodeJS.ProcessEnv>
   readonly wallMs: () => number
   /** Aborting ends the work at once, and `applyRelease` rejects. */
   readonly signal: AbortSignal
   /** Called with each obstacle that has lasted too long, and with null for one that has not. It may throw to give up. */
-  readonly blocked: (obstacle: Obstacle | null) => void
+  readonly blocked: (obstacle: ReleaseObstacle | null) => void
   /** Called when the release has rolled out, and again when it has recovered. */
   readonly done: () => void
   readonly deleted: (key: string) => void
@@ -38,7 +44,7 @@ const pauseMs = { first: 250, most: 2_000, mostWhenBlocked: 15_000 }
 
 /** Resolves when the release has rolled out or can never be applied. What an engine applies is watched until the abort. */
 export async function applyRelease(
-  configuration: Configuration,
+  configuration: InstalledConfiguration,
   given: ApplyOptions,
 ): Promise<void> {
   const options = { ...given, warn: onceEach(given.warn) }
@@ -87,7 +93,7 @@ export async function applyRelease(
   const objects = route.current.map(referenceTo)
   // The objects are noted first, so that a rollback removes them even after a crash.
   await keep(options, { isChanged, attempt, objects: union(before.objects, objects) })
-  const rollout = new Rollout({
+  const rollout = new ReleaseRollout({
     ...work,
     ...route,
     isRollback,
@@ -104,7 +110,7 @@ export async function applyRelease(
   if (route.onlyWatches && !options.isOnce) await watch(options, rollout)
 }
 
-function withForm(attempt: Attempt, { engine }: ReleasePlan, stamp: string): Attempt {
+function withForm(attempt: InstallAttempt, { engine }: ReleasePlan, stamp: string): InstallAttempt {
   if (engine === undefined) return attempt
   return {
     ...attempt,
@@ -116,8 +122,8 @@ async function beginAttempt(
   options: ApplyOptions & { readonly kubectl: Kubectl },
   digest: string,
   { objects }: ReleaseObjects,
-): Promise<Attempt> {
-  let attempt: Attempt = { digest, occasion: 'upgrade', completed: [] }
+): Promise<InstallAttempt> {
+  let attempt: InstallAttempt = { digest, occasion: 'upgrade', completed: [] }
   if (options.memory.release.rolledOut.length > 0) return attempt
   await persist(options, async () => {
     const { occasion, failure } = await findOccasion(options.kubectl, objects)
@@ -130,7 +136,7 @@ async function beginAttempt(
 /** An engine goes on applying whatever its source holds, and others may write there. */
 async function watch(
   { plan, signal, blocked, done, warn }: ApplyOptions,
-  rollout: Rollout,
+  rollout: ReleaseRollout,
 ): Promise<never> {
   let hasDrifted = false
   for (;;) {
@@ -142,7 +148,7 @@ async function watch(
       },
     )
     await rollout.repeatDelivery()
-    const found: Obstacle | string | null = await (hasDrifted
+    const found: ReleaseObstacle | string | null = await (hasDrifted
       ? rollout.advance()
       : rollout.findDrift())
     if (typeof found === 'string') {
@@ -156,7 +162,9 @@ async function watch(
 }
 
 /** A rollback of the first release leaves no release. Deleting all that runs would be the larger outage. */
-function stillRunning(leftovers: Awaited<ReturnType<typeof findLeftovers>>): Obstacle | null {
+function stillRunning(
+  leftovers: Awaited<ReturnType<typeof findLeftovers>>,
+): ReleaseObstacle | null {
   if (typeof leftovers === 'string') return { kind: 'refused', why: leftovers }
   const keys = leftovers.filter((live) => !mustBeKept(live)).map(keyOf)
   if (keys.length === 0) return null
@@ -165,7 +173,7 @@ function stillRunning(leftovers: Awaited<ReturnType<typeof findLeftovers>>): Obs
 }
 
 /** An engine may be about to apply the release that was rolled back. An empty file would make it delete everything. */
-function stillOffered({ plan: { engine }, memory }: ApplyOptions): Obstacle | null {
+function stillOffered({ plan: { engine }, memory }: ApplyOptions): ReleaseObstacle | null {
   if (engine === undefined || memory.release.objects.length === 0 || !existsSync(engine.to))
     return null
   const why = `the target has no release now, and your engine can still apply the last one. Approve another, or take it from the engine and delete ${engine.to}`
@@ -175,7 +183,7 @@ function stillOffered({ plan: { engine }, memory }: ApplyOptions): Obstacle | nu
 /** Goes on after an obstacle is reported, because a slow rollout may still finish. */
 async function persist(
   { plan, signal, blocked }: ApplyOptions,
-  advance: () => Promise<Obstacle | null>,
+  advance: () => Promise<ReleaseObstacle | null>,
 ): Promise<void> {
   const began = performance.now()
   const patienceMs = { refused: Math.min(refusalPatienceMs, plan.waitMs), failing: plan.waitMs }
@@ -189,7 +197,7 @@ async function persist(
   }
 }
 
-function keepRun(options: ApplyOptions, attempt: Attempt, run: Run): Promise<void> {
+function keepRun(options: ApplyOptions, attempt: InstallAttempt, run: CompletedRun): Promise<void> {
   const { release } = options.memory
   const completed = [...(release.attempt?.completed ?? []), run.key]
   const keys = new Set(release.objects.map(keyOf))
@@ -200,7 +208,7 @@ function keepRun(options: ApplyOptions, attempt: Attempt, run: Run): Promise<voi
 /** A full disk must not stop a rollback. */
 async function keep(
   { memory, warn }: ApplyOptions,
-  news: Partial<Memory['release']>,
+  news: Partial<AgentMemory['release']>,
 ): Promise<void> {
   memory.learnRelease({ ...memory.release, ...news })
   await memory.keep().catch((thrown: unknown) => {

@@ -1,7 +1,7 @@
 /** Finds the objects that the agent applied for earlier releases and that the current one lacks. */
 import type { JsonObject } from '../../../core/signing/index.js'
 import type { Kubectl, LiveObject } from './kubectl.js'
-import { at, isAppliedFor, keyOf, kindOf, nameOf, referenceTo } from './objects.js'
+import { at, isAppliedFor, keyOf, kindOf, liveObjectName, referenceTo } from './objects.js'
 
 /** Deleting one of these destroys data, or other objects, and no rollback would restore that. */
 const keptKinds: ReadonlySet<string> = new Set([
@@ -19,7 +19,7 @@ export function mustBeKept(live: LiveObject): boolean {
   )
 }
 
-export interface Search {
+export interface LeftoverSearch {
   readonly target: string
   /** References to all that the agent may have applied. */
   readonly earlier: readonly JsonObject[]
@@ -30,7 +30,7 @@ export interface Search {
 /** Returns the objects that still exist and that no other target has applied since, or why they cannot be read. */
 export async function findLeftovers(
   kubectl: Kubectl,
-  { target, earlier, current, warn }: Search,
+  { target, earlier, current, warn }: LeftoverSearch,
 ): Promise<readonly LiveObject[] | string> {
   const keys = new Set(current.map(keyOf))
   const { found, failure } = await kubectl.get(earlier.filter((one) => !keys.has(keyOf(one))))
@@ -42,8 +42,8 @@ export async function findLeftovers(
   }
   const own = found.filter((live) => isAppliedFor(target, live))
   // One object has two keys if only one of two releases names its namespace.
-  const names = new Set(own.map((live) => nameOf(live).name))
-  const namesakes = current.filter((one) => names.has(nameOf(one).name))
+  const names = new Set(own.map((live) => liveObjectName(live).name))
+  const namesakes = current.filter((one) => names.has(liveObjectName(one).name))
   const wanted = await kubectl.get(namesakes.map(referenceTo))
   const uids = new Set(wanted.found.map((live) => at(live, 'metadata', 'uid')))
   return wanted.failure ?? own.filter((live) => !uids.has(at(live, 'metadata', 'uid')))

@@ -2,7 +2,7 @@
 import { isObject, listOf } from '../../../base/unknown-json.js'
 import {
   dataDifference,
-  nameOf,
+  itemName,
   own,
   workloadDifference,
 } from '../../../domain/kubernetes/comparison/index.js'
@@ -57,7 +57,7 @@ function withoutAdditions(
   if (Array.isArray(live)) {
     return listOf(live).flatMap((item, n) => {
       const candidates = [listOf(wanted)[n], ...listOf(wanted)]
-      const stated = candidates.find((one) => one !== undefined && nameOf(one) === nameOf(item))
+      const stated = candidates.find((one) => one !== undefined && itemName(one) === itemName(item))
       const inner = ownersOfItem(owners, item)
       if (stated === undefined && inner.length === 0) return []
       return [withoutAdditions(stated, item, inner, '')]

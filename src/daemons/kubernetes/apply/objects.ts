@@ -23,17 +23,17 @@ export const digestAnnotation = 'countersign/digest'
 
 const nameless: ObjectName = { group: '', kind: '', namespace: '', name: '' }
 
-export function nameOf(object: LiveObject): ObjectName {
+export function liveObjectName(object: LiveObject): ObjectName {
   return objectNameOf(object as JsonObject) ?? nameless
 }
 
 export function keyOf(object: LiveObject): string {
-  return objectKeyOf(nameOf(object))
+  return objectKeyOf(liveObjectName(object))
 }
 
 /** For example `Deployment.apps`, or `Pod`. A custom resource can have the kind of a built-in one, but not its group. */
 export function kindOf(object: LiveObject): string {
-  return kindName(nameOf(object))
+  return kindName(liveObjectName(object))
 }
 
 /** Follows a path of members. */
@@ -43,7 +43,7 @@ export function at(json: unknown, ...names: readonly (string | readonly string[]
 
 /** Returns as much of the object as kubectl needs to find it. */
 export function referenceTo(object: LiveObject): JsonObject {
-  const { kind, namespace, name } = nameOf(object)
+  const { kind, namespace, name } = liveObjectName(object)
   const metadata = { name, ...(namespace !== '' && { namespace }) }
   return { apiVersion: String(object['apiVersion']), kind, metadata }
 }
@@ -72,13 +72,13 @@ export function liveOf(
   all: readonly JsonObject[],
   found: readonly LiveObject[],
 ): LiveObject | undefined {
-  const { namespace, name } = nameOf(wanted)
+  const { namespace, name } = liveObjectName(wanted)
   const alike = found.filter(
-    (live) => nameOf(live).name === name && kindOf(live) === kindOf(wanted),
+    (live) => liveObjectName(live).name === name && kindOf(live) === kindOf(wanted),
   )
   // kubectl drops the namespace of a cluster-wide object.
   if (namespace !== '')
-    return alike.find((live) => [namespace, ''].includes(nameOf(live).namespace))
+    return alike.find((live) => [namespace, ''].includes(liveObjectName(live).namespace))
   return alike.find((live) => !all.some((one) => keyOf(one) === keyOf(live))) ?? alike[0]
 }
 
@@ -120,7 +120,7 @@ export function stepsOf(objects: readonly JsonObject[]): readonly (readonly Json
     const kind = kindOf(object)
     if (firstKinds.has(kind)) return 0
     const startsPods = kind === 'Pod' || kind === 'ReplicationController'
-    return !startsPods && supportingGroups.has(nameOf(object).group) ? 1 : 2
+    return !startsPods && supportingGroups.has(liveObjectName(object).group) ? 1 : 2
   }
   return [0, 1, 2].map((step) => objects.filter((object) => stepOf(object) === step))
 }

@@ -4,7 +4,7 @@
  */
 import { amountOf, templateAround } from '../../../domain/kubernetes/index.js'
 import { isObject, listOf, membersOf } from '../../../base/unknown-json.js'
-import { firstOf, nameOf, own } from '../../../domain/kubernetes/comparison/index.js'
+import { firstOf, itemName, own } from '../../../domain/kubernetes/comparison/index.js'
 import { isToolMark, ownersOfItem, ownersOfMember, type Owner } from './field-owners.js'
 import { fieldManager, type LiveObject } from './kubectl.js'
 import { digestAnnotation, kindOf, podSpecsOf } from './objects.js'
@@ -108,17 +108,17 @@ function inLists(
 ): string | null {
   const all = live.map((item) => ({ item, owners: ownersOfItem(place.owners, item) }))
   // Others append items, such as the pull secrets of an account.
-  const names = new Set(wanted.map(nameOf))
+  const names = new Set(wanted.map(itemName))
   const isEdited = wanted.length > 0 && place.owners.every(({ role }) => role === 'person')
   const items = all.filter(
-    ({ item, owners }) => isEdited || names.has(nameOf(item)) || owners.some(installs),
+    ({ item, owners }) => isEdited || names.has(itemName(item)) || owners.some(installs),
   )
   const hasNoDefault =
     wanted.length > 0 || (knownKinds.test(place.kind) && !derived.test(place.path))
   if (items.length !== wanted.length && hasNoDefault) return isClustersChoice(place) ? null : ''
   return firstOf(items.entries(), ([n, { item, owners }]) => {
     const found = differenceAt(wanted[n], item, { ...place, owners })
-    return found === null ? null : `[${nameOf(item) || n}]${found}`
+    return found === null ? null : `[${itemName(item) || n}]${found}`
   })
 }
 

@@ -14,7 +14,7 @@ import {
   targetAnnotation,
 } from './objects.js'
 import { failureOf, hasCompleted, holds } from './rollout-state.js'
-import type { Delivery } from './rollout.js'
+import type { ReleaseDelivery } from './rollout.js'
 import { takeOver } from './take-over.js'
 
 /** After this many attempts a rollback goes on past a refused step. A claim that cannot shrink must not keep bad pods. */
@@ -24,7 +24,7 @@ export function ownApply(
   kubectl: Kubectl,
   objects: readonly JsonObject[],
   isRollback: boolean,
-): Delivery {
+): ReleaseDelivery {
   /** The steps that Kubernetes has not accepted yet. */
   const steps = new Set(stepsOf(objects))
   let attempts = 0

@@ -1,17 +1,17 @@
 /** Gives each release of a target to Kubernetes, ends the work on the one before, and reports the outcome. */
 import { CountersignError } from '../../../base/errors.js'
-import type { Reporter, Snapshot } from '../../../client/replica/index.js'
+import type { Reporter, MirrorSnapshot } from '../../../client/replica/index.js'
 import { canonicalText } from '../../../core/signing/index.js'
 import {
   configurationOf,
   createReporter,
-  type Configuration,
+  type InstalledConfiguration,
   type Installer,
   type InstallerOptions,
   type ReleasePlan,
 } from '../../file-agent/index.js'
 import { applyRelease } from './apply-release.js'
-import type { Obstacle } from './rollout.js'
+import type { ReleaseObstacle } from './rollout.js'
 
 interface Options extends InstallerOptions {
   readonly release: ReleasePlan
@@ -23,13 +23,13 @@ interface Options extends InstallerOptions {
 export class ReleaseInstaller implements Installer {
   readonly #options: Options
   readonly #reporter: Reporter | undefined
-  #snapshot: Snapshot | undefined
+  #snapshot: MirrorSnapshot | undefined
   /** The newest configuration that was verified, by this run or the last. */
-  #newest: Configuration | null
+  #newest: InstalledConfiguration | null
   /** The value that is being applied, or was applied last. */
   #begun: string | undefined
   #isRolledOut = false
-  #obstacle: Obstacle | null = null
+  #obstacle: ReleaseObstacle | null = null
   #interrupt = new AbortController()
   #work: Promise<void> = Promise.resolve()
   #fatal: CountersignError | undefined
@@ -55,7 +55,7 @@ export class ReleaseInstaller implements Installer {
     } else await this.#work
   }
 
-  use(snapshot: Snapshot): void {
+  use(snapshot: MirrorSnapshot): void {
     if (snapshot !== this.#snapshot) this.#take(configurationOf(snapshot.values))
     this.#snapshot = snapshot
   }
@@ -67,7 +67,7 @@ export class ReleaseInstaller implements Installer {
     if (this.#fatal !== undefined) throw this.#fatal
   }
 
-  #take(configuration: Configuration): void {
+  #take(configuration: InstalledConfiguration): void {
     const newest = this.#newest
     const value = this.#textOf(configuration)
     // A node that lags behind can prove an earlier release.
@@ -79,12 +79,12 @@ export class ReleaseInstaller implements Installer {
     else if (this.#isRolledOut) this.#reporter?.set({ revision: configuration.revision })
   }
 
-  #textOf({ values }: Configuration): string {
+  #textOf({ values }: InstalledConfiguration): string {
     const value = values.get(this.#options.plan.prefix)
     return value === undefined ? '' : canonicalText(value)
   }
 
-  #begin(configuration: Configuration, value: string): void {
+  #begin(configuration: InstalledConfiguration, value: string): void {
     this.#interrupt.abort()
     this.#interrupt = new AbortController()
     const { signal } = this.#interrupt
@@ -99,7 +99,7 @@ export class ReleaseInstaller implements Installer {
       })
   }
 
-  async #apply(configuration: Configuration, signal: AbortSignal): Promise<void> {
+  async #apply(configuration: InstalledConfiguration, signal: AbortSignal): Promise<void> {
     const { release: plan, memory, variables, isOnce, wallMs, report, warn } = this.#options
     const { revision } = configuration
     signal.throwIfAborted()
@@ -131,8 +131,8 @@ export class ReleaseInstaller implements Installer {
     })
   }
 
-  /** A unit without a problem that names an earlier revision counts as pending. */
-  #hold(obstacle: Obstacle | null, revision: number): void {
+  /** A replica without a problem that names an earlier revision counts as pending. */
+  #hold(obstacle: ReleaseObstacle | null, revision: number): void {
     const { memory, report, isOnce } = this.#options
     const isNews = obstacle?.why !== this.#obstacle?.why
     this.#obstacle = obstacle

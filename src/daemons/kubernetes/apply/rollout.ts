@@ -4,13 +4,13 @@ import { textOf } from '../../../base/unknown-json.js'
 import type { JsonObject } from '../../../core/signing/index.js'
 import { whyUnchangeable } from './engines/unchangeable.js'
 import type { Kubectl, LiveObject } from './kubectl.js'
-import { findLeftovers, mustBeKept, type Search } from './leftovers.js'
+import { findLeftovers, mustBeKept, type LeftoverSearch } from './leftovers.js'
 import { liveDifference } from './live-difference.js'
 import { at, isHookRun, keyOf, kindOf, liveOf, referenceTo } from './objects.js'
 import { failureOf, hasCompleted, lackOf } from './rollout-state.js'
 import { isStuck, podsToExamine } from './stuck-pods.js'
 
-export interface Obstacle {
+export interface ReleaseObstacle {
   /** `refused` until Kubernetes has accepted every object. */
   readonly kind: 'refused' | 'failing'
   readonly why: string
@@ -29,11 +29,11 @@ export interface Undelivered {
 }
 
 /** Resolves to null when the objects are on their way. */
-export type Delivery = () => Promise<Undelivered | null>
+export type ReleaseDelivery = () => Promise<Undelivered | null>
 
-export interface RolloutOptions extends Search {
+export interface RolloutOptions extends LeftoverSearch {
   readonly kubectl: Kubectl
-  readonly deliver: Delivery
+  readonly deliver: ReleaseDelivery
   /** The objects that must be read back. */
   readonly awaited: readonly JsonObject[]
   /** True if an engine applies the objects. */
@@ -55,13 +55,13 @@ export interface RolloutOptions extends Search {
 const runsFirst = (object: JsonObject): boolean =>
   isHookRun(object) && hookEventsOf(object).some((event) => event.startsWith('pre'))
 
-export class Rollout {
+export class ReleaseRollout {
   readonly #options: RolloutOptions
   /** A Job leaves this set when it is seen to have completed. Only then may it be gone. */
   readonly #awaited: Set<JsonObject>
   readonly #firstSeen = new Map<string, LiveObject>()
   /** The workloads that Kubernetes has given up on. The reason outlasts a Job that is cleaned up. */
-  readonly #failures = new Map<string, Obstacle>()
+  readonly #failures = new Map<string, ReleaseObstacle>()
   /** Each pod is deleted once at most, in case its successor is no better. */
   readonly #deletedPods = new Set<string>()
   #isDelivered = false
@@ -74,11 +74,11 @@ export class Rollout {
   }
 
   /** Does what can be done now. Returns null when all is done, and otherwise must be called again. */
-  async advance(): Promise<Obstacle | null> {
+  async advance(): Promise<ReleaseObstacle | null> {
     const { onlyWatches, isRollback } = this.#options
     await this.repeatDelivery()
     const failure = this.#isDelivered ? null : await this.#deliver()
-    const refusal: Obstacle | null = failure && {
+    const refusal: ReleaseObstacle | null = failure && {
       kind: failure.isWaiting ? 'failing' : 'refused',
       why: failure.why,
     }
@@ -98,7 +98,7 @@ export class Rollout {
     return this.#explain(lack ?? (await this.#removeLeftovers()))
   }
 
-  async #explain(obstacle: Obstacle | null): Promise<Obstacle | null> {
+  async #explain(obstacle: ReleaseObstacle | null): Promise<ReleaseObstacle | null> {
     if (obstacle === null) return null
     const more = await this.#options.unblock?.()
     return more ? { ...obstacle, why: `${obstacle.why}. ${more}` } : obstacle
@@ -119,7 +119,7 @@ export class Rollout {
   }
 
   /** Finds an object that no longer equals the release. Resolves to a text if Kubernetes cannot be read. */
-  async findDrift(): Promise<Obstacle | string | null> {
+  async findDrift(): Promise<ReleaseObstacle | string | null> {
     const { kubectl, current, warn } = this.#options
     const { found, failure } = await kubectl.get([...this.#awaited].map(referenceTo))
     if (failure !== null) return failure
@@ -130,18 +130,18 @@ export class Rollout {
     return null
   }
 
-  async #deliver(): ReturnType<Delivery> {
+  async #deliver(): ReturnType<ReleaseDelivery> {
     const failure = await this.#options.deliver()
     this.#deliveredAt = performance.now()
     return failure
   }
 
-  async #examine(): Promise<Obstacle | null> {
+  async #examine(): Promise<ReleaseObstacle | null> {
     const { kubectl, current, onlyWatches } = this.#options
     const { found, failure } = await kubectl.get([...this.#awaited].map(referenceTo))
     if (failure !== null) return { kind: 'failing', why: failure }
-    const obstacles: Obstacle[] = []
-    let ofHook: Obstacle | null = null
+    const obstacles: ReleaseObstacle[] = []
+    let ofHook: ReleaseObstacle | null = null
     for (const wanted of this.#awaited) {
       const live = liveOf(wanted, current, found)
       const obstacle = await this.#examineOne(wanted, live)
@@ -157,7 +157,10 @@ export class Rollout {
     )
   }
 
-  async #examineOne(wanted: JsonObject, live: LiveObject | undefined): Promise<Obstacle | null> {
+  async #examineOne(
+    wanted: JsonObject,
+    live: LiveObject | undefined,
+  ): Promise<ReleaseObstacle | null> {
     const { earlierRuns, completed, warn } = this.#options
     const key = keyOf(wanted)
     const difference = liveDifference(wanted, live, warn)
@@ -189,7 +192,7 @@ export class Rollout {
     return obstacle
   }
 
-  #differing(wanted: JsonObject, live: LiveObject | undefined, why: string): Obstacle {
+  #differing(wanted: JsonObject, live: LiveObject | undefined, why: string): ReleaseObstacle {
     if (!this.#options.onlyWatches) return { kind: 'failing', why, isCertain: true }
     // An engine takes its time.
     const more = live && whyUnchangeable(wanted, live)
@@ -209,7 +212,7 @@ export class Rollout {
     return why
   }
 
-  async #removeLeftovers(): Promise<Obstacle | null> {
+  async #removeLeftovers(): Promise<ReleaseObstacle | null> {
     const { kubectl, onlyWatches, warn } = this.#options
     const leftovers = await findLeftovers(kubectl, this.#options)
     if (typeof leftovers === 'string') return { kind: 'failing', why: leftovers }

@@ -4,7 +4,7 @@ import {
   isDeployed,
   isDueAt,
   isHook,
-  type Occasion,
+  type HookOccasion,
 } from '../../../domain/kubernetes/index.js'
 import type { JsonObject } from '../../../core/signing/index.js'
 import { endOutdatedSync } from './engines/argo-sync.js'
@@ -22,7 +22,7 @@ import type { RolloutOptions } from './rollout.js'
 export async function findOccasion(
   kubectl: Kubectl,
   objects: readonly JsonObject[],
-): Promise<{ readonly occasion: Occasion; readonly failure: string | null }> {
+): Promise<{ readonly occasion: HookOccasion; readonly failure: string | null }> {
   const matters = objects.some((one) => isDueAt('install', one) !== isDueAt('upgrade', one))
   const telling = matters ? objects.filter((one) => !isHook(one) && !mustBeKept(one)) : []
   const { found, failure } = await kubectl.get(telling.map(referenceTo))

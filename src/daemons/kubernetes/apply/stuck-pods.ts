@@ -5,7 +5,7 @@
 import { listOf, textOf } from '../../../base/unknown-json.js'
 import type { JsonObject } from '../../../core/signing/index.js'
 import type { LiveObject } from './kubectl.js'
-import { at, kindOf, nameOf } from './objects.js'
+import { at, kindOf, liveObjectName } from './objects.js'
 import { countAt, holds, isObserved, partitionOf, waitsForDeletion } from './rollout-state.js'
 
 /** Pods of a StatefulSet. Exceeded: a later one is not deleted if it is stuck. See docs/reference/limits.md#applying-releases. */
@@ -16,7 +16,7 @@ export function podsToExamine(set: LiveObject): readonly JsonObject[] {
   if (kindOf(set) !== 'StatefulSet.apps' || !isObserved(set) || waitsForDeletion(set)) return []
   const existing = countAt(set, 'status', 'replicas')
   if (countAt(set, 'status', 'readyReplicas') >= existing) return []
-  const { namespace, name } = nameOf(set)
+  const { namespace, name } = liveObjectName(set)
   const first = countAt(set, 'spec', 'ordinals', 'start') + partitionOf(set)
   const count = Math.max(existing, countAt(set, 'spec', 'replicas')) - partitionOf(set)
   return Array.from({ length: Math.min(count, statefulPodsMax) }, (_, n) => ({

@@ -3,7 +3,7 @@ import path from 'node:path'
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { badInput } from '../../../base/failures.js'
 import { findForeignFiles, isMark } from '../../file-marks.js'
-import { emptyFolder, FileTree, type Entry, type Folder } from './file-tree.js'
+import { emptyFolder, SandboxFileTree, type TreeEntry, type TreeFolder } from './file-tree.js'
 import { isWithin, listFolder, realPathOf, statsOf } from '../../host-files.js'
 import { findInstallations, isShared, systemFolders } from './installations.js'
 import { isRoot, nameFilesOf } from './names.js'
@@ -26,7 +26,7 @@ const searchedMax = 500_000
 const systemDepthMax = 2
 
 interface Shown {
-  readonly tree: FileTree
+  readonly tree: SandboxFileTree
   /** The folders that may hold private files. */
   readonly searched: readonly string[]
 }
@@ -47,7 +47,7 @@ export async function isVisible(view: HostView, file: string): Promise<boolean> 
 }
 
 /** Plans just enough files to start the driver. */
-export function planBareFiles(): FileTree {
+export function planBareFiles(): SandboxFileTree {
   const nothing = { service: '', folders: [], programs: [], hidden: [], copies: [] }
   return showHost({ ...nothing, settings: ['/etc/ld.so.cache'] }, undefined).tree
 }
@@ -55,7 +55,7 @@ export function planBareFiles(): FileTree {
 export async function planFiles(
   spec: SandboxSpec,
   searchPath: string | undefined,
-): Promise<FileTree> {
+): Promise<SandboxFileTree> {
   const { tree, searched } = showHost(spec, searchPath)
   const ownFolders = spec.folders.map(realPathOf).filter((folder) => !isShared(folder))
   for (const folder of new Set([...ownFolders, ...settingsFolders]))
@@ -82,7 +82,7 @@ export async function planFiles(
 }
 
 function showHost(view: HostView, searchPath: string | undefined): Shown {
-  const tree = new FileTree(view)
+  const tree = new SandboxFileTree(view)
   for (const folder of ['/tmp', '/var/tmp', '/dev/shm', '/run/lock']) tree.makeFolder(folder)
   for (const link of ['/var/run', '/var/lock']) tree.repeatLinks(link)
   const { executables, parts, runtimes } = findInstallations(
@@ -112,7 +112,7 @@ function showHost(view: HostView, searchPath: string | undefined): Shown {
   return { tree, searched: searched.map(realPathOf).filter((folder) => !isShared(folder)) }
 }
 
-function show(tree: FileTree, file: string): void {
+function show(tree: SandboxFileTree, file: string): void {
   const real = realPathOf(file)
   const stats = statsOf(real)
   tree.repeatLinks(file)
@@ -129,7 +129,7 @@ function show(tree: FileTree, file: string): void {
 }
 
 /** Keeps what was already shown further down in a folder. */
-function merge(tree: FileTree, folder: Folder, earlier: Folder): void {
+function merge(tree: SandboxFileTree, folder: TreeFolder, earlier: TreeFolder): void {
   tree.own(folder)
   for (const [name, entry] of earlier.children) {
     const later = folder.children.get(name)
@@ -139,7 +139,7 @@ function merge(tree: FileTree, folder: Folder, earlier: Folder): void {
   }
 }
 
-function leaveOutDotFiles(tree: FileTree, home: Folder): void {
+function leaveOutDotFiles(tree: SandboxFileTree, home: TreeFolder): void {
   tree.own(home)
   for (const [name, entry] of home.children) {
     const holdsInstallation = entry.kind === 'folder' && !entry.isMounted
@@ -148,9 +148,9 @@ function leaveOutDotFiles(tree: FileTree, home: Folder): void {
 }
 
 /** Makes a tree writable, except for its packages and its largest parts. */
-function ownFromTop(tree: FileTree, top: Entry | undefined): void {
+function ownFromTop(tree: SandboxFileTree, top: TreeEntry | undefined): void {
   let room = copiedPerTreeMax
-  const ownWhole = (entry: Entry): void => {
+  const ownWhole = (entry: TreeEntry): void => {
     if (entry.kind !== 'folder' || isInPackage(entry.from ?? '')) return
     tree.own(entry)
     for (const below of entry.children.values()) ownWhole(below)
@@ -186,7 +186,7 @@ function countEntries(folder: string, enough: number): number {
 }
 
 /** This also keeps out a file that the host creates only later. */
-function ownFolderAround(tree: FileTree, file: string): void {
+function ownFolderAround(tree: SandboxFileTree, file: string): void {
   if (file === '/') return
   const around = tree.find(path.dirname(file))
   if (around?.kind === 'folder') tree.own(around)
@@ -195,7 +195,7 @@ function ownFolderAround(tree: FileTree, file: string): void {
 
 /** Searches the folders that stay mounted. A read-only mount would still let a program use a socket or a FIFO. */
 async function leaveOutPrivate(
-  tree: FileTree,
+  tree: SandboxFileTree,
   tops: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
@@ -234,9 +234,9 @@ function hasPublicMode(file: string): boolean {
   return stats !== undefined && isPublic(stats)
 }
 
-function addCopies(tree: FileTree, { copies }: HostView): void {
+function addCopies(tree: SandboxFileTree, { copies }: HostView): void {
   let count = 0
-  const copyOf = (from: string): Entry | undefined => {
+  const copyOf = (from: string): TreeEntry | undefined => {
     if (++count > namedCopiesMax)
       throw badInput(`A trial can copy at most ${namedCopiesMax} files. Name fewer.`)
     const entry = tree.admit(from, true)

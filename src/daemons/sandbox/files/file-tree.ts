@@ -12,10 +12,10 @@ import { attempt, isWithin, listFolder, realPathOf, statsOf } from '../../host-f
 import { isPrivate } from './private-files.js'
 import type { HostView } from '../types.js'
 
-export interface Folder {
+export interface TreeFolder {
   readonly kind: 'folder'
   /** A mounted folder lists only the entries that have been looked up. */
-  readonly children: Map<string, Entry>
+  readonly children: Map<string, TreeEntry>
   isMounted: boolean
   /** The host's folder whose content it shows. */
   from?: string
@@ -29,16 +29,16 @@ export interface HostFile {
   readonly mustCopy: boolean
 }
 
-export type Entry =
-  | Folder
+export type TreeEntry =
+  | TreeFolder
   | HostFile
   | { readonly kind: 'link'; readonly target: string }
   | { readonly kind: 'given'; readonly content: Uint8Array; readonly mode: number }
 
 interface Place {
-  readonly parent: Folder
+  readonly parent: TreeFolder
   readonly name: string
-  readonly entry: Entry | undefined
+  readonly entry: TreeEntry | undefined
 }
 
 /** These are the limits of Linux, less room for the prefix under which the tree is written. */
@@ -46,13 +46,17 @@ const linksMax = 40
 const nameBytesMax = 255
 const pathBytesMax = 3900
 
-export const emptyFolder = (): Folder => ({ kind: 'folder', children: new Map(), isMounted: false })
+export const emptyFolder = (): TreeFolder => ({
+  kind: 'folder',
+  children: new Map(),
+  isMounted: false,
+})
 
 const identityOf = ({ dev, ino }: Stats): string => `${dev}:${ino}`
 const isOfKernel = (file: string): boolean =>
   /^\/(proc(\/|$)|sys(\/|$)|dev\/(?!shm(\/|$)))/.test(file)
 
-export class FileTree {
+export class SandboxFileTree {
   readonly root = emptyFolder()
   readonly hidden: readonly string[]
   /** A hard link or a bind mount gives a hidden file a second path. */
@@ -70,7 +74,7 @@ export class FileTree {
   }
 
   /** What the sandbox may see of a path of the host. What the owner has named may be private. */
-  admit(from: string, isNamed = false): Entry | undefined {
+  admit(from: string, isNamed = false): TreeEntry | undefined {
     const stats = statsOf(from)
     if (stats === undefined || isOfKernel(from) || this.#hiddenIdentities.has(identityOf(stats)))
       return undefined
@@ -89,18 +93,18 @@ export class FileTree {
   }
 
   /** Makes a folder the sandbox's own, and so writable. Its subfolders stay mounted. */
-  own(folder: Folder): void {
+  own(folder: TreeFolder): void {
     if (!folder.isMounted || folder.from === undefined) return
     for (const { name } of listFolder(folder.from)) this.#lookUp(folder, name)
     folder.isMounted = false
   }
 
-  find(file: string): Entry | undefined {
+  find(file: string): TreeEntry | undefined {
     return this.#walk(file, false)?.entry
   }
 
   /** Returns false if no file can be at this path. */
-  put(file: string, entry: Entry): boolean {
+  put(file: string, entry: TreeEntry): boolean {
     const place = this.#walk(file, true)
     if (place === undefined || (place.entry?.kind === 'folder' && entry.kind !== 'folder'))
       return false
@@ -109,7 +113,7 @@ export class FileTree {
   }
 
   /** Returns the writable folder at this path, unless something else is in the way. */
-  makeFolder(file: string): Folder | undefined {
+  makeFolder(file: string): TreeFolder | undefined {
     if (file === '/') return this.root
     const place = this.#walk(file, true)
     const entry = place && (place.entry ?? this.#set(place, emptyFolder()))
@@ -133,13 +137,13 @@ export class FileTree {
     this.repeatLinks(path.resolve(folder, link.target), depth + 1)
   }
 
-  #set({ parent, name }: Place, entry: Entry): Entry {
+  #set({ parent, name }: Place, entry: TreeEntry): TreeEntry {
     this.own(parent)
     parent.children.set(name, entry)
     return entry
   }
 
-  #lookUp(folder: Folder, name: string): Entry | undefined {
+  #lookUp(folder: TreeFolder, name: string): TreeEntry | undefined {
     if (!folder.children.has(name) && folder.isMounted && folder.from !== undefined) {
       const entry = this.admit(path.join(folder.from, name))
       if (entry !== undefined) folder.children.set(name, entry)

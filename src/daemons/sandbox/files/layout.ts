@@ -14,7 +14,7 @@ import {
 } from 'node:fs'
 import { setImmediate as nextIteration } from 'node:timers/promises'
 import { badInput } from '../../../base/failures.js'
-import type { Entry, FileTree, Folder, HostFile } from './file-tree.js'
+import type { TreeEntry, SandboxFileTree, TreeFolder, HostFile } from './file-tree.js'
 import { statsOf } from '../../host-files.js'
 import { isRoot, unusedId } from './names.js'
 
@@ -29,17 +29,17 @@ export interface Mount {
   readonly from?: string
 }
 
-export interface Layout {
+export interface SandboxLayout {
   /** Both lists have each folder before its content. */
   readonly mounts: readonly Mount[]
-  readonly written: readonly { readonly at: string; readonly entry: Entry }[]
+  readonly written: readonly { readonly at: string; readonly entry: TreeEntry }[]
 }
 
-export function layoutOf(tree: FileTree, diskBytes: number): Layout {
+export function layoutOf(tree: SandboxFileTree, diskBytes: number): SandboxLayout {
   const mounts: Mount[] = []
-  const written: Layout['written'][number][] = []
+  const written: SandboxLayout['written'][number][] = []
   const optional: { at: string; entry: HostFile }[] = []
-  const visit = (folder: Folder, prefix: string): void => {
+  const visit = (folder: TreeFolder, prefix: string): void => {
     for (const [name, entry] of folder.children) {
       const at = `${prefix}/${name}`
       if (entry.kind === 'folder') {
@@ -69,7 +69,7 @@ export function layoutOf(tree: FileTree, diskBytes: number): Layout {
 
 /** Fills the empty folder `root` before anything runs in it. Every parent is a folder made here, so no link is followed. */
 export async function writeLayout(
-  { written }: Layout,
+  { written }: SandboxLayout,
   root: string,
   signal: AbortSignal,
 ): Promise<void> {
@@ -92,7 +92,7 @@ export async function writeLayout(
   }
 }
 
-function write(file: string, entry: Entry): void {
+function write(file: string, entry: TreeEntry): void {
   switch (entry.kind) {
     case 'folder':
       mkdirSync(file, ((entry.mode ?? 0o755) & 0o777) | 0o700)

@@ -9,7 +9,7 @@ const coresMax = 2
 /** With less than this, hardly more than the driver would fit. */
 const smallest = { memoryBytes: 32 * 2 ** 20, threads: 24 }
 
-export interface Allowance {
+export interface SandboxAllowance {
   /** Processes and files share this. */
   readonly memoryBytes: number
   readonly diskBytes: number
@@ -24,7 +24,7 @@ export interface Allowance {
 }
 
 /** `root` is the folder that holds /proc and /sys. */
-export function allowanceOf(wantedBytes: number, root = ''): Allowance {
+export function allowanceOf(wantedBytes: number, root = ''): SandboxAllowance {
   const freeBytes = freeMemoryBytes(root)
   const threads = Math.floor(Math.min(threadsMax, freeThreads(root) / 2))
   if (freeBytes / 2 < smallest.memoryBytes || threads < smallest.threads)

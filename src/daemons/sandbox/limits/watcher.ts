@@ -3,7 +3,7 @@ import { statfsSync, writeFileSync } from 'node:fs'
 import { attempt } from '../../host-files.js'
 import type { Bubblewrap } from '../bubblewrap.js'
 import type { Limit } from '../types.js'
-import { freeMemoryBytes, type Allowance } from './allowance.js'
+import { freeMemoryBytes, type SandboxAllowance } from './allowance.js'
 import { delegatedCgroup, enterCgroup, hasRunOutOfMemory, removeEndedCgroups } from './cgroups.js'
 import { listProcesses, proportionalBytesOf, wantsToRun, type TrialProcess } from './processes.js'
 
@@ -20,7 +20,7 @@ export interface Watcher {
 /** It must be called after the files are written, and before the driver starts. */
 export function watch(
   box: Bubblewrap,
-  allowance: Allowance,
+  allowance: SandboxAllowance,
   onExceeded: (limit: Limit) => void,
 ): Watcher {
   const parent = delegatedCgroup()

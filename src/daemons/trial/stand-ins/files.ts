@@ -3,7 +3,7 @@ import path from 'node:path'
 import { credentialContent, withMadeUpKey, type CredentialKind } from '../../made-up/index.js'
 import { presenceOf, type HostFiles } from './host-files.js'
 import { credentialAt } from './path-roles.js'
-import type { FoundPath, Survey } from './survey.js'
+import type { FoundPath, HostSurvey } from './survey.js'
 import { isMistyped } from './typos.js'
 
 export interface FileStandIn {
@@ -31,8 +31,8 @@ interface Context {
 }
 
 export async function fileStandIns(
-  tried: Survey,
-  active: Survey,
+  tried: HostSurvey,
+  active: HostSurvey,
   host: HostFiles,
 ): Promise<FileStandIn[]> {
   // The active paths count too: a proposal must not uncover a token file by no longer calling it one.

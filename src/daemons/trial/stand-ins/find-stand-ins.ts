@@ -4,7 +4,7 @@ import { fileStandIns } from './files.js'
 import { defaultFolders, folderStandIns } from './folders.js'
 import { HostFiles, presenceOf } from './host-files.js'
 import { addressesIn, hostsIn } from './network.js'
-import { survey, type Survey } from './survey.js'
+import { survey, type HostSurvey } from './survey.js'
 
 export interface StandInsRequest {
   /** The rendered files, the variables as `NAME=value`, the words of the commands in their order, and URLs. */
@@ -107,7 +107,7 @@ function trustStoresIn(texts: readonly string[]): ReadonlySet<string> {
 }
 
 /** A file agent in a container of its own may not have the volumes of its service. */
-async function lacksActivePaths({ paths }: Survey, host: HostFiles): Promise<boolean> {
+async function lacksActivePaths({ paths }: HostSurvey, host: HostFiles): Promise<boolean> {
   for (const { role, spelling, path: file } of paths) {
     if (!path.isAbsolute(spelling) || /[$%*]/.test(file) || (await host.isGiven(file))) continue
     const needed = role === 'credential' ? file : role === 'log' ? path.dirname(file) : undefined

@@ -1,7 +1,7 @@
 /** Chooses the empty folders in which a trial writes its logs, sockets and data. */
 import path from 'node:path'
 import { isWithin, namesIn, presenceOf, type HostFiles } from './host-files.js'
-import type { FoundPath, Survey } from './survey.js'
+import type { FoundPath, HostSurvey } from './survey.js'
 import { isMistyped } from './typos.js'
 
 export interface FolderStandIns {
@@ -10,8 +10,8 @@ export interface FolderStandIns {
 }
 
 export async function folderStandIns(
-  tried: Survey,
-  active: Survey,
+  tried: HostSurvey,
+  active: HostSurvey,
   host: HostFiles,
 ): Promise<FolderStandIns> {
   const approved = new Set(active.paths.flatMap(folderOf))

@@ -3,7 +3,7 @@ import { lstat, opendir, readFile, realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { systemCodeOf } from '../../../base/errors.js'
 
-export type Presence = 'file' | 'folder' | 'missing' | 'unknown'
+export type HostPresence = 'file' | 'folder' | 'missing' | 'unknown'
 
 const fileBytesMax = 1024 * 1024
 const entriesMax = 1000
@@ -39,7 +39,7 @@ export class HostFiles {
   }
 
   /** Answers only from listings that the trial or every user may read, so a proposal may choose the path. */
-  async publicPresenceOf(file: string): Promise<Presence> {
+  async publicPresenceOf(file: string): Promise<HostPresence> {
     if (await this.isVisible(file)) return presenceOf(file)
     const folder = path.dirname(file)
     const isListed =
@@ -77,7 +77,7 @@ export const isWithin = (file: string, folder: string): boolean =>
   file === folder || file.startsWith(`${folder}/`)
 
 /** Looks anywhere, so the path must not be a proposer's free choice. */
-export async function presenceOf(file: string, look: typeof stat = stat): Promise<Presence> {
+export async function presenceOf(file: string, look: typeof stat = stat): Promise<HostPresence> {
   try {
     const found = await look(file)
     return found.isDirectory() ? 'folder' : found.isFile() ? 'file' : 'unknown'

@@ -1,6 +1,6 @@
 /** Finds the host names and the bound addresses among words. It asks no name server, since a query would leave the trial. */
 import { isIP } from 'node:net'
-import type { Word } from './read-words.js'
+import type { ReadWord } from './read-words.js'
 import { isTypoOf } from './typos.js'
 
 const hostsMax = 5000
@@ -16,8 +16,8 @@ const fileEnding =
 
 /** A word that may be a host resolves too, which costs nothing. Only the `certain` ones are shown to people. */
 export function hostsIn(
-  words: readonly Word[],
-  activeWords: readonly Word[],
+  words: readonly ReadWord[],
+  activeWords: readonly ReadWord[],
 ): { hosts: string[]; certain: string[] } {
   const blocks = [
     ...new Set(
@@ -58,7 +58,7 @@ export function hostsIn(
   return { hosts: [...hosts], certain: [...certain] }
 }
 
-function isBareHost({ text, setting, position, namesBlock }: Word, host: string): boolean {
+function isBareHost({ text, setting, position, namesBlock }: ReadWord, host: string): boolean {
   if (namesBlock || text.replace(/\.$/, '').length !== host.length) return false
   if (host.includes('.'))
     return (hostSetting.test(setting) && position === 0) || !fileEnding.test(host)
@@ -74,7 +74,7 @@ const isHostName = (host: string): boolean =>
   host.length <= 253 && /^(\w[\w-]{0,62}\.)*[a-z][\w-]{0,62}$/.test(host)
 
 /** The address of a backend is left out: if it were local, a proxy could end up calling itself. */
-export function addressesIn(words: readonly Word[]): string[] {
+export function addressesIn(words: readonly ReadWord[]): string[] {
   const addresses = words
     .filter(({ setting, label }) => bindSetting.test(setting) || bindSetting.test(label))
     .map(({ text }) => placeIn(text.replace(/^-|@\d+$/g, '')).host)

@@ -1,7 +1,7 @@
 /** Tells what a program does with a path, from the name of the setting and the name of the file. */
 import path from 'node:path'
 import { credentialKindOf, wordsOf, type CredentialKind } from '../../made-up/index.js'
-import type { Word } from './read-words.js'
+import type { ReadWord } from './read-words.js'
 
 /** A program creates a `written` file, such as a socket. An `input` is any other file that it may read. */
 export type PathRole =
@@ -20,7 +20,7 @@ const systemFolder = /^\/(etc|var|run|srv|opt|mnt|tmp|home|usr|data)\//
 const urlSetting =
   /\b(location|rewrite|return|redirect|url|uri|route|try files|error page|index|httpchk|http request|metrics path|path (beg|end)|match)\b/
 
-export function pathIn(word: Word): NamedPath | undefined {
+export function pathIn(word: ReadWord): NamedPath | undefined {
   const text = word.text.replace(
     /^(\w+:\/\/)?unix[:@](\/\/(?=\/))?|^(file|sqlite):(\/\/)?|^:(?=\/)/,
     '',
@@ -39,7 +39,7 @@ export function pathIn(word: Word): NamedPath | undefined {
   return role && { ...role, path: text, isBase }
 }
 
-function roleOf(text: string, { setting, label }: Word): PathRole | undefined {
+function roleOf(text: string, { setting, label }: ReadWord): PathRole | undefined {
   const name = path.basename(text)
   if (/\b(include\w*|import|crt list)\b/.test(label) || configurationFile.test(name))
     return { role: 'include' }

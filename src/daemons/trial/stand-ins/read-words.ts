@@ -1,7 +1,7 @@
 /** Splits a text of any format into words, each with the name of the setting that it seems to belong to. */
 import { wordsOf } from '../../made-up/index.js'
 
-export interface Word {
+export interface ReadWord {
   readonly text: string
   /** The setting's name in words: `bind` in `bind :443 ssl crt a.pem`. */
   readonly setting: string
@@ -25,8 +25,8 @@ const token =
   /(?<!\S)#.*|^;.*|(?:\[[\da-f]{0,4}:[\da-f:.]{1,40}\]|\$\{\w{1,80}\}|[^\s"'`,;=(){}<>[\]?&]){1,2000}|[\n;{}]/gim
 
 /** A word that repeats under the same names is returned once. */
-export function readWords(texts: readonly string[]): Word[] {
-  const words = new Map<string, Word>()
+export function readWords(texts: readonly string[]): ReadWord[] {
+  const words = new Map<string, ReadWord>()
   // An option and its value are two words of a command.
   const whole = texts
     .map((text) => text.slice(0, textLengthMax) + (/^-[\w.-]+$/.test(text) ? ' ' : ' \n;\n'))

@@ -3,10 +3,10 @@ import path from 'node:path'
 import { pushAll } from '../../../base/lists.js'
 import type { HostFiles } from './host-files.js'
 import { configurationFile, credentialAt, pathIn, type NamedPath } from './path-roles.js'
-import { readWords, textLengthMax, type Word } from './read-words.js'
+import { readWords, textLengthMax, type ReadWord } from './read-words.js'
 
-export interface Survey {
-  readonly words: readonly Word[]
+export interface HostSurvey {
+  readonly words: readonly ReadWord[]
   readonly paths: readonly FoundPath[]
 }
 
@@ -22,7 +22,7 @@ export async function survey(
   texts: readonly string[],
   folders: readonly string[],
   host: HostFiles,
-): Promise<Survey> {
+): Promise<HostSurvey> {
   // A plan may write only /etc/nginx/conf.d/shop.conf, while the program finds /etc/nginx/nginx.conf by itself.
   const homes = [
     ...new Set(folders.flatMap((folder) => /^(\/usr\/local)?\/etc\/[^/]+/.exec(folder)?.[0] ?? [])),
@@ -61,7 +61,7 @@ export async function survey(
 }
 
 /** Inputs come last, so that a long table of them does not use up the limit. */
-function pathsAmong(words: readonly Word[]): NamedPath[] {
+function pathsAmong(words: readonly ReadWord[]): NamedPath[] {
   return words
     .flatMap((word) => pathIn(word) ?? [])
     .sort((a, b) => Number(a.role === 'input') - Number(b.role === 'input'))

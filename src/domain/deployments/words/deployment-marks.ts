@@ -8,7 +8,7 @@ import {
   shortDigest,
   whyOvertaken,
   type Contender,
-  type Evidence,
+  type OrderEvidence,
   type RecordedDeployment,
   type TargetReleases,
 } from '../index.js'
@@ -33,7 +33,7 @@ export interface MarkedReleases {
 
 export type DeployingChange = Pick<ChangeSummary, 'changeId' | 'kind' | 'openedIndex' | 'review'>
 
-export function proposalEvidenceIn(change: ChangeView): Evidence | undefined {
+export function proposalEvidenceIn(change: ChangeView): OrderEvidence | undefined {
   const view = change.revisions.find(({ revision }) => revision === change.revision)
   if (view === undefined) return undefined
   return evidenceIn(change, openContent(view.envelope, view.detached))
@@ -52,7 +52,7 @@ export function contestedAmong(
 export function markDeployments(
   deployments: readonly RecordedDeployment[],
   changes: readonly DeployingChange[],
-  evidence: ReadonlyMap<string, Evidence | undefined>,
+  evidence: ReadonlyMap<string, OrderEvidence | undefined>,
 ): readonly MarkedDeployment[] {
   const overtakers = overtakersAmong(contestsAmong(deployments, changes), evidence)
   return deployments.map((row) => {
@@ -167,7 +167,7 @@ function contestsAmong(
 
 function overtakersAmong(
   contests: readonly Contest[],
-  evidence: ReadonlyMap<string, Evidence | undefined>,
+  evidence: ReadonlyMap<string, OrderEvidence | undefined>,
 ): ReadonlyMap<RecordedDeployment, RecordedDeployment> {
   const contenderOf = ({ row, by }: Holding): Contender => {
     const unsigned = { ancestors: [], goesBack: false, openedIndex: by.openedIndex }

@@ -8,7 +8,7 @@
 import { definedFields } from '../../../base/defined-fields.js'
 import type { Steps } from '../../../base/steps.js'
 import { sha256OfText, type Json } from '../../../core/signing/index.js'
-import type { Context } from '../user.js'
+import type { UserContext } from '../user.js'
 import {
   countsKeptMs,
   countsMax,
@@ -33,13 +33,13 @@ import type { FlagQuestion, SimulatedFlag, SimulatedRule } from './types.js'
 /** The users at one moment. */
 export interface Sampled {
   /** One for each targeting key. */
-  readonly contexts: Iterable<Context>
+  readonly contexts: Iterable<UserContext>
   readonly users: number
   /** One person may have any number of contexts without a key, which no noise could hide. So no rule sees them. */
   readonly keyless: number
 }
 
-export interface Occasion {
+export interface SimulationOccasion {
   readonly sampled: Sampled
   readonly nowMs: number
   /** Reports whether the flag has taken too long. */
@@ -66,7 +66,10 @@ export class Simulator {
   }
 
   /** Throws if the question has no valid JSON. */
-  *answer(question: FlagQuestion, { sampled, nowMs, isOverdue }: Occasion): Steps<SimulatedFlag> {
+  *answer(
+    question: FlagQuestion,
+    { sampled, nowMs, isOverdue }: SimulationOccasion,
+  ): Steps<SimulatedFlag> {
     const { author, path, before, after } = question
     for (const [digest, { atMs }] of this.#answered)
       if (nowMs >= atMs + countsKeptMs) this.#answered.delete(digest)

@@ -3,10 +3,10 @@ import type { Steps } from '../../../base/steps.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 import { testOf, type Condition } from '../conditions.js'
 import { evaluatorOf, type Evaluated } from '../evaluate.js'
-import { hasVariants, readTargeted, type Rule } from '../flag.js'
+import { hasVariants, readTargeted, type FlagRule } from '../flag.js'
 import { flagKeyOf } from '../places.js'
 import { isPlaceKeeper } from '../ruled.js'
-import { User, type Context } from '../user.js'
+import { User, type UserContext } from '../user.js'
 
 export interface FlagEdit {
   readonly path: string
@@ -51,7 +51,7 @@ export interface RuleTally {
 }
 
 /** Returns no rules for a plain value, and undefined for a malformed flag. */
-export function rulesOf(flag: Json | undefined): readonly Rule[] | undefined {
+export function rulesOf(flag: Json | undefined): readonly FlagRule[] | undefined {
   if (!hasVariants(flag)) return []
   const targeted = readTargeted(flag)
   return typeof targeted === 'string' ? undefined : targeted.rules
@@ -114,7 +114,7 @@ function testOfAll(conditions: readonly Condition[]): (user: User) => boolean {
 /** Adds each user to all counts. Returns false if it has given up. */
 export function* tally(
   counts: readonly Count[],
-  contexts: Iterable<Context>,
+  contexts: Iterable<UserContext>,
   isOverdue: () => boolean,
 ): Steps<boolean> {
   for (const context of contexts) {

@@ -1,7 +1,7 @@
 /** Words what differs between two lists of rules. Rules are numbered as in the new list. */
 import { groupedBy } from '../../../base/grouped-by.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../../core/signing/index.js'
-import { isShort, type Rule, type Ruled } from '../index.js'
+import { isShort, type FlagRule, type Ruled } from '../index.js'
 import { isPlainOn, percentText, type Speller } from './speller.js'
 
 export function compareRules(before: Ruled, after: Ruled, spell: Speller): readonly string[] {
@@ -32,18 +32,19 @@ export function compareRules(before: Ruled, after: Ruled, spell: Speller): reado
 
 const textAt = ({ written }: Ruled, at = -1): string => canonicalText(written[at] ?? null)
 
-const attributesOf = ({ match }: Rule): readonly string[] =>
+const attributesOf = ({ match }: FlagRule): readonly string[] =>
   match.map(({ attribute }) => attribute).sort(compareCodeUnits)
 
 /** Returns the values that the rule accepts for each attribute, or undefined if it has conditions of another kind. */
-function acceptedBy({ match }: Rule): ReadonlyMap<string, readonly Json[]> | undefined {
+function acceptedBy({ match }: FlagRule): ReadonlyMap<string, readonly Json[]> | undefined {
   const accepted = new Map(
     match.flatMap((one) => (isShort(one) && 'values' in one ? [[one.attribute, one.values]] : [])),
   )
   return accepted.size === match.length ? accepted : undefined
 }
 
-const conditionsOf = ({ match }: Rule): string => match.map(jsonOf).sort(compareCodeUnits).join()
+const conditionsOf = ({ match }: FlagRule): string =>
+  match.map(jsonOf).sort(compareCodeUnits).join()
 
 /** Returns the earlier position of each rule: that of an equal one, or else of one with the same variant and attributes. */
 function findPartners(before: Ruled, after: Ruled): readonly (number | undefined)[] {
@@ -68,7 +69,12 @@ interface Place {
 }
 
 /** The two rules have the same variant and attributes. The rule is named wherever another could be meant. */
-function compareRule(before: Rule, after: Rule, { at, ruled }: Place, spell: Speller): string {
+function compareRule(
+  before: FlagRule,
+  after: FlagRule,
+  { at, ruled }: Place,
+  spell: Speller,
+): string {
   const others = ruled.rules.filter((_, n) => n !== at)
   const place = (isClear: boolean): string =>
     isClear && isPlainOn(after, ruled)

@@ -9,10 +9,10 @@ import {
   rulesToKeepUsers,
   shortfallsOf,
   unreachedRulesOf,
-  type Move,
-  type Rule,
+  type FlagMove,
+  type FlagRule,
   type Ruled,
-  type Rules,
+  type FlagRules,
 } from '../index.js'
 import { isSame, listed, type Sides } from '../../wording/index.js'
 import { percentText, Speller } from './speller.js'
@@ -38,7 +38,7 @@ export function flagEffectsOf(path: string, { before, after }: Sides<Json>): rea
 }
 
 /** A plain value counts as the variant that has it on the other side. */
-function rulesOf(value: Json | undefined, own?: Ruled, other?: Ruled): Rules | undefined {
+function rulesOf(value: Json | undefined, own?: Ruled, other?: Ruled): FlagRules | undefined {
   if (own !== undefined) return { rules: own.rules, otherwise: own.flag?.otherwise ?? null }
   const [same, another] = Object.entries(other?.flag?.variants ?? {}).filter(([, one]) =>
     isSame(one, value),
@@ -51,7 +51,7 @@ const isOnOff = (ruled: Ruled | undefined): boolean =>
   ruled?.flag === undefined ||
   (ruled.flag.variants['on'] === true && ruled.flag.variants['off'] === false)
 
-function describeMoves(before: Rules, after: Rules, isSwitch: boolean): readonly string[] {
+function describeMoves(before: FlagRules, after: FlagRules, isSwitch: boolean): readonly string[] {
   const audiences = movesOf(before, after)
   if (audiences === undefined)
     return [
@@ -78,12 +78,12 @@ function describeMoves(before: Rules, after: Rules, isSwitch: boolean): readonly
 }
 
 /** Rounding must not make nobody of a few, or all of most. */
-function shareText({ percent }: Pick<Move, 'percent'>): string {
+function shareText({ percent }: Pick<FlagMove, 'percent'>): string {
   const rounded = Number(percent.toFixed(2))
   return percentText(rounded % 100 === 0 ? Number(percent.toFixed(5)) : rounded)
 }
 
-function moveText({ from, to }: Move, spell: Speller, isSwitch: boolean): string {
+function moveText({ from, to }: FlagMove, spell: Speller, isSwitch: boolean): string {
   if (isSwitch && from === 'off' && to === 'on') return 'gain it'
   if (isSwitch && from === 'on' && to === 'off') return 'lose it'
   const nameOf = (variant: string | null): string =>
@@ -101,7 +101,7 @@ function adviseOnOrder(before: Ruled, after: Ruled): readonly string[] {
   ]
 }
 
-function describeKeys(before: Rules, after: Rules): readonly string[] {
+function describeKeys(before: FlagRules, after: FlagRules): readonly string[] {
   const [first, other] = newlySplitOf(before, after)
   if (first === undefined) return []
   const users = `${new Speller().users(first)}${other === undefined ? '' : ', among others,'}`
@@ -109,7 +109,7 @@ function describeKeys(before: Rules, after: Rules): readonly string[] {
 }
 
 /** A user whose attribute is a list can meet conditions that no single value does. */
-const noUser = (rules: readonly Rule[]): string =>
+const noUser = (rules: readonly FlagRule[]): string =>
   rules.some(({ match }) => match.length > 0) ? 'No user with one value per attribute' : 'No user'
 
 function describeFaults(ruled: Ruled, before: Ruled | undefined): readonly string[] {

@@ -1,11 +1,11 @@
 /** Says who gets what from a flag as it is now. All texts are safe to print. */
 import type { Json } from '../../../core/signing/index.js'
-import { hasVariants, isForAll, isUnderFlags, readRuled, type Rule } from '../index.js'
+import { hasVariants, isForAll, isUnderFlags, readRuled, type FlagRule } from '../index.js'
 import { Speller } from './speller.js'
 
 const capitalised = (text: string): string => text.replace(/^[a-z]/, (first) => first.toUpperCase())
 
-export const ruleText = (rule: Rule): string => capitalised(new Speller().rule(rule))
+export const ruleText = (rule: FlagRule): string => capitalised(new Speller().rule(rule))
 
 /** Returns a line for each rule that a user can reach, and one for the remaining users. Undefined for a malformed flag. */
 export function flagStateTexts(path: string, value: Json): readonly string[] | undefined {

@@ -1,7 +1,14 @@
 /** Words the steps of a flag in a standing approval, and listed values that are copies of one flag or its kill switch. */
 import type { AllowedValues, FlagSteps } from '../../../core/approval/index.js'
 import type { Json } from '../../../core/signing/index.js'
-import { hasVariants, onlyVariantOf, readRuled, stepOf, stepsAmong, type Step } from '../index.js'
+import {
+  hasVariants,
+  onlyVariantOf,
+  readRuled,
+  stepOf,
+  stepsAmong,
+  type FlagStep,
+} from '../index.js'
 import { listed } from '../../wording/index.js'
 import { isPlainOn, percentText, Speller } from './speller.js'
 import { wholeFlagClauses } from './whole-flag.js'
@@ -51,7 +58,7 @@ export function stepText(path: string, value: Json): string | undefined {
   return step === undefined ? forAllText(path, value, spell) : sharesText(step, [step], spell)
 }
 
-function sharesText(first: Step, steps: readonly Step[], spell: Speller): string {
+function sharesText(first: FlagStep, steps: readonly FlagStep[], spell: Speller): string {
   const shares = listed(
     steps.map(({ percent }) => percentText(percent)),
     'or',

@@ -1,6 +1,12 @@
 /** Puts the names and values of a flag into our sentences, and remembers whether it has left anything out. */
 import { canonicalText, type Json } from '../../../core/signing/index.js'
-import { isPlaceKeeper, type BoundName, type Condition, type Rule, type Ruled } from '../index.js'
+import {
+  isPlaceKeeper,
+  type BoundName,
+  type Condition,
+  type FlagRule,
+  type Ruled,
+} from '../index.js'
 import { listed } from '../../wording/index.js'
 
 const textLengthMax = 80
@@ -63,7 +69,7 @@ export class Speller {
   }
 
   /** Returns a phrase such as `users with country de or at`. */
-  users({ match }: Pick<Rule, 'match'>): string {
+  users({ match }: Pick<FlagRule, 'match'>): string {
     const conditions = this.few(match, (condition) => this.#condition(condition))
     return conditions.length === 0 ? 'users' : `users ${conditions.join(' and ')}`
   }
@@ -99,7 +105,7 @@ export class Speller {
   }
 
   /** `share` takes the place of the rule's own percentage. */
-  rule(rule: Rule, isPast = false, share = shareOf(rule)): string {
+  rule(rule: FlagRule, isPast = false, share = shareOf(rule)): string {
     if (isPlaceKeeper(rule))
       return `${this.name(rule.variant)} only ${isPast ? 'kept' : 'keeps'} its place among the shares`
     const all = rule.match.length === 0 ? 'all ' : ''
@@ -110,10 +116,10 @@ export class Speller {
 
 export const percentText = (percent: number): string => `${percent} %`
 
-const shareOf = ({ percent }: Rule): string | undefined =>
+const shareOf = ({ percent }: FlagRule): string | undefined =>
   percent === undefined ? undefined : percentText(percent)
 
 /** A share of users needs no variant beside it if it simply gets the feature. */
-export function isPlainOn({ variant }: Rule, { flag }: Ruled): boolean {
+export function isPlainOn({ variant }: FlagRule, { flag }: Ruled): boolean {
   return variant === 'on' && (flag === undefined || flag.variants['on'] === true)
 }

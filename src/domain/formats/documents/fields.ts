@@ -4,7 +4,7 @@ import type { Json, JsonObject } from '../../../core/signing/index.js'
 import { badInput } from '../../../base/failures.js'
 
 /** Wraps one object. `where` names it in messages. Read every field, then call `end` to refuse unknown ones. */
-export class Fields {
+export class DocumentFields {
   readonly #where: string
   readonly #object: JsonObject
   readonly #asked = new Set<string>()
@@ -65,8 +65,8 @@ export class Fields {
     return value
   }
 
-  mappingOrNone(name: string): Fields | undefined {
-    return this.has(name) ? new Fields(this.any(name), this.place(name)) : undefined
+  mappingOrNone(name: string): DocumentFields | undefined {
+    return this.has(name) ? new DocumentFields(this.any(name), this.place(name)) : undefined
   }
 
   list(name: string): readonly Json[] {

@@ -12,7 +12,7 @@ import {
   type ValueSchema,
 } from '../../../core/approval/index.js'
 import { failure } from '../../../base/failures.js'
-import { shorterForms, uncheckedIn, type Unchecked } from '../../governance/index.js'
+import { shorterForms, uncheckedIn, type UncheckedKeyword } from '../../governance/index.js'
 import { isObject, listOf } from '../../../base/unknown-json.js'
 import { encodeCanonical, type Json, type JsonObject } from '../../../core/signing/index.js'
 import { readChartDefaults } from './read-chart.js'
@@ -22,7 +22,7 @@ import { depthMax } from './read-text.js'
 export interface SchemaFile {
   /** `paths` is empty if the file is a plain JSON Schema. */
   readonly document: SchemaDocument
-  readonly unchecked: readonly Unchecked[]
+  readonly unchecked: readonly UncheckedKeyword[]
   /** What its author should know about the defaults of a chart. */
   readonly remarks: readonly string[]
   /** Present if the schema had to be shortened. */

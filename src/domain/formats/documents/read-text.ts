@@ -11,10 +11,10 @@ export const depthMax = 32
 
 /** Reads a file as text, detecting its encoding as an editor does. */
 export async function readTextFile(file: string): Promise<string> {
-  return textOf(await readBytes(file), file)
+  return decodeFile(await readBytes(file), file)
 }
 
-export function textOf(bytes: Uint8Array, file: string): string {
+export function decodeFile(bytes: Uint8Array, file: string): string {
   const decoded = decodeText(bytes)
   if (decoded.kind === 'refused') throw badInput(`${file} ${decoded.why}.`)
   return decoded.text

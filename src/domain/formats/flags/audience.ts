@@ -5,20 +5,20 @@ import type { Json } from '../../../core/signing/index.js'
 export class Inexpressible extends Error {}
 
 /** As a rule has it. */
-export interface Condition {
+export interface ImportedCondition {
   readonly attribute: string
   readonly not?: true
   readonly is?: readonly Json[]
   readonly [test: string]: Json | undefined
 }
 
-export type Match = readonly Condition[]
+export type Match = readonly ImportedCondition[]
 
 /** The users who meet at least one of these. */
-export type Audience = readonly Match[]
+export type ImportedAudience = readonly Match[]
 
-export const everybody: Audience = [[]]
-export const nobody: Audience = []
+export const everybody: ImportedAudience = [[]]
+export const nobody: ImportedAudience = []
 
 /** Rules that one flag of another product may become. Exceeded: the flag is left out. Unlisted. See docs/reference/limits.md#reviewing-a-change. */
 export const convertedRulesMax = 200
@@ -28,10 +28,10 @@ export function refuseTooMany(rules: number): void {
     throw new Inexpressible(`would need more than ${convertedRulesMax} rules`)
 }
 
-export const oneOf = (attribute: string, is: readonly Json[]): Audience =>
+export const oneOf = (attribute: string, is: readonly Json[]): ImportedAudience =>
   is.length === 0 ? nobody : [[{ attribute, is }]]
 
-export function anyOf(audiences: readonly Audience[]): Audience {
+export function anyOf(audiences: readonly ImportedAudience[]): ImportedAudience {
   const matches = audiences.flat()
   if (matches.some((match) => match.length === 0)) return everybody
   const attribute = matches[0]?.[0]?.attribute ?? ''
@@ -41,19 +41,21 @@ export function anyOf(audiences: readonly Audience[]): Audience {
   return oneOf(attribute, [...new Set(matches.flatMap(([one]) => one?.is ?? []))])
 }
 
-export function allOf(audiences: readonly Audience[]): Audience {
+export function allOf(audiences: readonly ImportedAudience[]): ImportedAudience {
   return audiences.reduce((first, second) => {
     refuseTooMany(first.length * second.length)
     return first.flatMap((a) => second.filter((b) => mayOverlap(a, b)).map((b) => joined(a, b)))
   }, everybody)
 }
 
-export const allBut = (audience: Audience): Audience =>
+export const allBut = (audience: ImportedAudience): ImportedAudience =>
   allOf(audience.map((match) => match.map((condition) => [negated(condition)])))
 
-const negated = ({ not, ...test }: Condition): Condition => (not ? test : { ...test, not: true })
+const negated = ({ not, ...test }: ImportedCondition): ImportedCondition =>
+  not ? test : { ...test, not: true }
 
-const isSame = (a: Condition, b: Condition): boolean => JSON.stringify(a) === JSON.stringify(b)
+const isSame = (a: ImportedCondition, b: ImportedCondition): boolean =>
+  JSON.stringify(a) === JSON.stringify(b)
 
 const joined = (a: Match, b: Match): Match => [
   ...a,
@@ -64,7 +66,7 @@ const joined = (a: Match, b: Match): Match => [
 export const mayOverlap = (a: Match, b: Match): boolean =>
   !a.some((one) => b.some((other) => excludes(one, other) || excludes(other, one)))
 
-function excludes(a: Condition, b: Condition): boolean {
+function excludes(a: ImportedCondition, b: ImportedCondition): boolean {
   if (a.attribute !== b.attribute || a.not) return false
   if (a.is === undefined || b.is === undefined) return isSame(negated(a), b)
   const listed = new Set(b.is.map(String))

@@ -7,12 +7,12 @@ import {
   Inexpressible,
   mayOverlap,
   refuseTooMany,
-  type Audience,
+  type ImportedAudience,
   type Match,
 } from './audience.js'
 
 export interface Branch {
-  readonly audience: Audience
+  readonly audience: ImportedAudience
   /** The percentage of its audience that it takes. The others go on to the next branch. */
   readonly percent: number
   /** How it divides those users among variants. At least one weight is above 0. */
@@ -21,7 +21,7 @@ export interface Branch {
   readonly seed?: string | undefined
 }
 
-export interface Draft {
+export interface ImportedFlagDraft {
   readonly variants: JsonObject
   readonly otherwise: string
   readonly branches: readonly Branch[]
@@ -29,7 +29,7 @@ export interface Draft {
   readonly switchedTo?: string | undefined
 }
 
-export const giving = (variant: string, audience: Audience): Branch => ({
+export const giving = (variant: string, audience: ImportedAudience): Branch => ({
   audience,
   percent: 100,
   weights: new Map([[variant, 1]]),
@@ -54,11 +54,16 @@ interface Rule {
 }
 
 /** Throws Inexpressible. */
-export function buildFlag({ variants, otherwise, branches, switchedTo }: Draft): JsonObject {
+export function buildFlag({
+  variants,
+  otherwise,
+  branches,
+  switchedTo,
+}: ImportedFlagDraft): JsonObject {
   const reached = reachedAmong(branches)
   refuseTooMany(reached.flatMap(({ audience }) => audience).length)
   refuseStacked(reached)
-  const rulesWith = (narrowed: (branch: Branch, at: number) => Audience): Rule[] =>
+  const rulesWith = (narrowed: (branch: Branch, at: number) => ImportedAudience): Rule[] =>
     reached.flatMap((branch, at) => rulesOf(branch, narrowed(branch, at), otherwise))
   const plain = rulesWith(({ audience }) => audience)
   // A share takes room for every user who meets its conditions, even if an earlier rule has decided.
@@ -89,14 +94,14 @@ function refuseStacked(branches: readonly Branch[]): void {
     throw new Inexpressible('divides the users again whom an earlier percentage has left')
 }
 
-function withoutEarlier(branch: Branch, earlier: readonly Branch[]): Audience {
+function withoutEarlier(branch: Branch, earlier: readonly Branch[]): ImportedAudience {
   const decided = earlier.filter((one) => one.percent === 100 && divides(one))
   const taken = divides(branch) ? decided.filter((one) => overlap(one, branch)) : []
   return allOf([branch.audience, ...taken.map(({ audience }) => allBut(audience))])
 }
 
 /** `sharing` are the users of its audience for whom its percentages count. */
-function rulesOf(branch: Branch, sharing: Audience, otherwise: string): Rule[] {
+function rulesOf(branch: Branch, sharing: ImportedAudience, otherwise: string): Rule[] {
   const { audience, percent, weights } = branch
   const total = [...weights.values()].reduce((sum, weight) => sum + weight, 0)
   const given = [...weights].flatMap(([variant, weight]) => (weight > 0 ? variant : []))

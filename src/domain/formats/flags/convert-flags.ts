@@ -4,7 +4,7 @@ import { isObject, membersOf } from '../../../base/unknown-json.js'
 import { firstFew } from '../../../base/wording.js'
 import { compareCodeUnits, type Json } from '../../../core/signing/index.js'
 import { readTargeted, shortfallsOf } from '../../flags/index.js'
-import { isRawMap, Plain, type RawMap, type RawValue } from '../settings/raw-value.js'
+import { isRawMap, PlainValue, type RawMap, type RawValue } from '../settings/raw-value.js'
 import { Inexpressible } from './audience.js'
 import { buildFlag, divides, reachedAmong, type Branch } from './build-flag.js'
 import { readFlagd } from './flagd.js'
@@ -155,8 +155,8 @@ const memberOf = (written: RawValue | undefined, name: string): RawValue | undef
 function rawOf(value: Json, source?: RawValue): RawValue {
   if (typeof value === 'number') {
     const isFloat =
-      source instanceof Plain && source.inFormat === value && source.text === `${value}.0`
-    return new Plain(isFloat ? source.text : String(value), value)
+      source instanceof PlainValue && source.inFormat === value && source.text === `${value}.0`
+    return new PlainValue(isFloat ? source.text : String(value), value)
   }
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) return (value as readonly Json[]).map((item) => rawOf(item))

@@ -11,16 +11,16 @@ import {
   Inexpressible,
   nobody,
   oneOf,
-  type Audience,
+  type ImportedAudience,
 } from './audience.js'
 import { quoted } from './foreign-file.js'
 
-export interface Operation {
+export interface FlagdOperation {
   readonly operator: string
   readonly operands: readonly unknown[]
 }
 
-export function operationIn(logic: unknown): Operation | undefined {
+export function operationIn(logic: unknown): FlagdOperation | undefined {
   const [first, other] = isObject(logic) ? Object.entries(logic) : []
   if (first === undefined || other !== undefined) return undefined
   const [operator, given] = first
@@ -37,7 +37,7 @@ const unknownCondition = (logic: unknown): Inexpressible =>
   new Inexpressible(`has the condition ${quoted(logic)}, which no rule can say`)
 
 /** Returns the users for whom it is truthy. Throws Inexpressible. */
-export function audienceOf(logic: unknown): Audience {
+export function audienceOf(logic: unknown): ImportedAudience {
   if (typeof logic === 'boolean') return logic ? everybody : nobody
   const { operator = '', operands = [] } = operationIn(logic) ?? {}
   const [first] = operands
@@ -57,7 +57,7 @@ export function mayBeNull(logic: unknown): boolean {
   return ['starts_with', 'ends_with', 'sem_ver'].includes(operator)
 }
 
-function testOf(operator: string, operands: readonly unknown[]): Audience | undefined {
+function testOf(operator: string, operands: readonly unknown[]): ImportedAudience | undefined {
   const [a, b, c] = operands
   if (operands.length === 3) {
     if (operator === 'sem_ver') return versionTest(a, b, c)
@@ -103,7 +103,7 @@ function valueIn(logic: unknown): Json | undefined {
     : undefined
 }
 
-function equalityTest(a: unknown, b: unknown, isStrict: boolean): Audience | undefined {
+function equalityTest(a: unknown, b: unknown, isStrict: boolean): ImportedAudience | undefined {
   const attribute = attributeIn(a) ?? attributeIn(b)
   const value = valueIn(a) ?? valueIn(b)
   if (attribute === undefined || value === undefined) return undefined
@@ -118,7 +118,7 @@ function equalityTest(a: unknown, b: unknown, isStrict: boolean): Audience | und
 /** Only these are surely texts. For a list, `in` looks for a whole item. */
 const textAttributes = ['targetingKey', 'email']
 
-function memberTest(item: unknown, within: unknown): Audience | undefined {
+function memberTest(item: unknown, within: unknown): ImportedAudience | undefined {
   const whole = attributeIn(within)
   if (whole !== undefined && valueIn(item) !== undefined) {
     if (textAttributes.includes(whole)) return textTest('contains', whole, item)
@@ -136,7 +136,7 @@ function textTest(
   test: string,
   attribute: string | undefined,
   text: unknown,
-): Audience | undefined {
+): ImportedAudience | undefined {
   if (attribute === undefined || typeof text !== 'string' || text === '') return undefined
   return [[{ attribute, [test]: text }]]
 }
@@ -156,7 +156,7 @@ const comparisons: ReadonlyMap<unknown, Comparison> = new Map([
   ['>=', { bound: 'atLeast', swapped: '<=', opposite: 'below', holdsForZero: (n) => n <= 0 }],
 ] satisfies [string, Comparison][])
 
-function numberTest(operator: string, a: unknown, b: unknown): Audience | undefined {
+function numberTest(operator: string, a: unknown, b: unknown): ImportedAudience | undefined {
   const comparison = comparisons.get(operator)
   if (comparison === undefined) return undefined
   if (typeof a === 'number' && isObject(b)) return numberTest(comparison.swapped, b, a)
@@ -168,7 +168,7 @@ function numberTest(operator: string, a: unknown, b: unknown): Audience | undefi
     : [[{ attribute, number: { [comparison.bound]: b } }]]
 }
 
-function versionTest(a: unknown, operator: unknown, b: unknown): Audience | undefined {
+function versionTest(a: unknown, operator: unknown, b: unknown): ImportedAudience | undefined {
   const comparison = comparisons.get(operator)
   if (typeof a === 'string' && isObject(b))
     return versionTest(b, comparison?.swapped ?? operator, a)
@@ -177,7 +177,9 @@ function versionTest(a: unknown, operator: unknown, b: unknown): Audience | unde
   const given = /^\d+(\.\d+)?$/.test(text) ? coerce(text) : parse(text)
   if (attribute === undefined || given === null) return undefined
   const { version, major, minor } = given
-  const within = (bounds: Record<string, string>): Audience => [[{ attribute, version: bounds }]]
+  const within = (bounds: Record<string, string>): ImportedAudience => [
+    [{ attribute, version: bounds }],
+  ]
   switch (operator) {
     case '=':
       return within({ atLeast: version, atMost: version })

@@ -2,15 +2,15 @@
 import { isObject, listOf, membersOf, textOf } from '../../../base/unknown-json.js'
 import type { JsonObject } from '../../../core/signing/index.js'
 import { productOf } from '../../flags/index.js'
-import { allOf, everybody, Inexpressible, type Audience } from './audience.js'
-import { giving, isFinal, reachedAmong, type Branch, type Draft } from './build-flag.js'
+import { allOf, everybody, Inexpressible, type ImportedAudience } from './audience.js'
+import { giving, isFinal, reachedAmong, type Branch, type ImportedFlagDraft } from './build-flag.js'
 import { audienceOf, mayBeNull, operationIn, variableIn } from './flagd-conditions.js'
-import { quoted, type ForeignFile, type Members } from './foreign-file.js'
+import { quoted, type ForeignFile, type ForeignMembers } from './foreign-file.js'
 
 const topFields = ['$schema', '$evaluators', 'metadata', 'flags']
 
 /** Returns undefined for any other document. */
-export function readFlagd(document: Members): ForeignFile | undefined {
+export function readFlagd(document: ForeignMembers): ForeignFile | undefined {
   const given = document['flags']
   const flags = Array.isArray(given)
     ? listOf(given).map((flag) => [textOf(membersOf(flag)['key']), flag] as const)
@@ -39,7 +39,7 @@ const remarkFields = ['description', '$comment']
 /** Returns the variant for a result of the targeting. Throws Inexpressible. */
 type VariantFor = (result: unknown) => string
 
-function draftOf(flag: Members, shared: Members): Draft {
+function draftOf(flag: ForeignMembers, shared: ForeignMembers): ImportedFlagDraft {
   const { state, defaultVariant = null, targeting = null } = flag
   const other = Object.keys(flag).find((name) => ![...flagFields, ...remarkFields].includes(name))
   if (other !== undefined) throw new Inexpressible(`has the unknown field ${quoted(other)}`)
@@ -69,7 +69,7 @@ function draftOf(flag: Members, shared: Members): Draft {
 }
 
 /** flagd's evaluators disagree about a shared condition that refers to another. */
-function resolved(logic: unknown, shared: Members | undefined): unknown {
+function resolved(logic: unknown, shared: ForeignMembers | undefined): unknown {
   if (Array.isArray(logic)) return logic.map((one) => resolved(one, shared))
   if (!isObject(logic)) return logic
   const name = logic['$ref']
@@ -81,7 +81,11 @@ function resolved(logic: unknown, shared: Members | undefined): unknown {
 }
 
 /** The branches give every user of the audience a variant, so later ones need not exclude them. */
-function branchesOf(logic: unknown, audience: Audience, variantFor: VariantFor): readonly Branch[] {
+function branchesOf(
+  logic: unknown,
+  audience: ImportedAudience,
+  variantFor: VariantFor,
+): readonly Branch[] {
   if (typeof logic !== 'object' || logic === null) return [giving(variantFor(logic), audience)]
   const { operator, operands = [] } = operationIn(logic) ?? {}
   if (operator === 'fractional') return [splitOf(operands, audience, variantFor)]
@@ -103,7 +107,11 @@ function branchesOf(logic: unknown, audience: Audience, variantFor: VariantFor):
   return [giving(variantFor(true), chosen), giving(variantFor(false), audience)]
 }
 
-function splitOf(operands: readonly unknown[], audience: Audience, variantFor: VariantFor): Branch {
+function splitOf(
+  operands: readonly unknown[],
+  audience: ImportedAudience,
+  variantFor: VariantFor,
+): Branch {
   const [first, ...others] = operands
   const weights = new Map<string, number>()
   for (const bucket of Array.isArray(first) ? operands : others) {

@@ -1,16 +1,16 @@
 /** What the readers of other products' files have in common. */
 import { truncate } from '../../../base/wording.js'
 import type { Json } from '../../../core/signing/index.js'
-import { isRawMap, Plain, type RawValue } from '../settings/raw-value.js'
-import type { Draft } from './build-flag.js'
+import { isRawMap, PlainValue, type RawValue } from '../settings/raw-value.js'
+import type { ImportedFlagDraft } from './build-flag.js'
 
 /** Parsed JSON, in which a whole number that would lose digits is a bigint. */
-export type Members = Readonly<Record<string, unknown>>
+export type ForeignMembers = Readonly<Record<string, unknown>>
 
 export interface ForeignFlag {
   readonly name: string
   /** Throws Inexpressible. */
-  readonly draft: () => Draft
+  readonly draft: () => ImportedFlagDraft
   /** What all users get while it is switched off. Such a flag can be imported without its rules. */
   readonly valueWhileOff?: Json | undefined
 }
@@ -24,7 +24,7 @@ export interface ForeignFile {
 
 /** Reads scalars by the rules of the file's format, as the other product does. */
 export function exactJsonOf(written: RawValue): unknown {
-  if (written instanceof Plain) {
+  if (written instanceof PlainValue) {
     const { text, inFormat } = written
     if (typeof inFormat !== 'number' || Math.abs(inFormat) <= Number.MAX_SAFE_INTEGER)
       return inFormat

@@ -2,8 +2,8 @@
 import parse from 'semver/functions/parse.js'
 import { numberIn } from '../../../base/numbers.js'
 import { textOf } from '../../../base/unknown-json.js'
-import { allBut, Inexpressible, nobody, oneOf, type Audience } from './audience.js'
-import { quoted, type Members } from './foreign-file.js'
+import { allBut, Inexpressible, nobody, oneOf, type ImportedAudience } from './audience.js'
+import { quoted, type ForeignMembers } from './foreign-file.js'
 
 export const attributeFor = (field: unknown): string =>
   field === 'userId' ? 'targetingKey' : textOf(field)
@@ -15,7 +15,7 @@ export const textsIn = (values: readonly unknown[]): readonly string[] =>
     .filter((text) => text !== '')
 
 /** To take anything else for an empty list could turn a flag on for everybody. */
-export function listIn(members: Members, name: string): readonly unknown[] {
+export function listIn(members: ForeignMembers, name: string): readonly unknown[] {
   const list = members[name] ?? []
   if (Array.isArray(list)) return list
   throw new Inexpressible(`has "${name}" that are no list`)
@@ -36,12 +36,12 @@ const bounds: ReadonlyMap<string, readonly string[]> = new Map([
 ])
 
 /** Throws Inexpressible. */
-export function audienceOfConstraint(constraint: Members): Audience {
+export function audienceOfConstraint(constraint: ForeignMembers): ImportedAudience {
   const audience = audienceOfTest(constraint)
   return constraint['inverted'] === true ? allBut(audience) : audience
 }
 
-function audienceOfTest(constraint: Members): Audience {
+function audienceOfTest(constraint: ForeignMembers): ImportedAudience {
   const operator = textOf(constraint['operator'])
   const attribute = attributeFor(constraint['contextName'])
   const values = textsIn(listIn(constraint, 'values'))

@@ -4,29 +4,29 @@ import { listOf, membersOf, textOf } from '../../../base/unknown-json.js'
 import type { Json } from '../../../core/signing/index.js'
 import { ParseError } from '../settings/raw-value.js'
 import { readJson } from '../settings/read-json.js'
-import { allOf, anyOf, everybody, Inexpressible, oneOf, type Audience } from './audience.js'
-import { divides, giving, type Branch, type Draft } from './build-flag.js'
-import { exactJsonOf, isExact, quoted, type Members } from './foreign-file.js'
+import { allOf, anyOf, everybody, Inexpressible, oneOf, type ImportedAudience } from './audience.js'
+import { divides, giving, type Branch, type ImportedFlagDraft } from './build-flag.js'
+import { exactJsonOf, isExact, quoted, type ForeignMembers } from './foreign-file.js'
 import { attributeFor, audienceOfConstraint, listIn, textsIn } from './unleash-constraints.js'
 
 export interface Feature {
   readonly name: string
   readonly isEnabled: boolean
-  readonly strategies: readonly Members[]
+  readonly strategies: readonly ForeignMembers[]
   /** They count for the strategies that have none of their own. */
-  readonly variants: readonly Members[]
-  readonly segments: ReadonlyMap<unknown, Members>
+  readonly variants: readonly ForeignMembers[]
+  readonly segments: ReadonlyMap<unknown, ForeignMembers>
 }
 
-const isInUse = (strategy: Members): boolean => strategy['disabled'] !== true
+const isInUse = (strategy: ForeignMembers): boolean => strategy['disabled'] !== true
 
 export const hasVariants = ({ strategies, variants }: Feature): boolean =>
   variants.length > 0 ||
   strategies.some((one) => isInUse(one) && listOf(one['variants']).length > 0)
 
 /** A flag without variants is what `isEnabled` gives, and one with variants what `getVariant` gives. Throws Inexpressible. */
-export function draftOf(feature: Feature): Draft {
-  const placeOf = ({ sortOrder }: Members): number =>
+export function draftOf(feature: Feature): ImportedFlagDraft {
+  const placeOf = ({ sortOrder }: ForeignMembers): number =>
     typeof sortOrder === 'number' ? sortOrder : 0
   const inUse = feature.strategies.filter(isInUse).toSorted((a, b) => placeOf(a) - placeOf(b))
   if (feature.isEnabled && inUse.length === 0 && feature.strategies.length > 0)
@@ -56,7 +56,7 @@ export function draftOf(feature: Feature): Draft {
 
 type Rollout = Omit<Branch, 'weights'>
 
-function rolloutOf(strategy: Members, { name: flag, segments }: Feature): Rollout {
+function rolloutOf(strategy: ForeignMembers, { name: flag, segments }: Feature): Rollout {
   const name = strategy['strategyName'] ?? strategy['name']
   const parameters = membersOf(strategy['parameters'])
   const constraints = [
@@ -98,7 +98,7 @@ function rolloutOf(strategy: Members, { name: flag, segments }: Feature): Rollou
   }
 }
 
-function constraintsOf(id: unknown, segment: Members | undefined): readonly unknown[] {
+function constraintsOf(id: unknown, segment: ForeignMembers | undefined): readonly unknown[] {
   const constraints = segment?.['constraints']
   if (Array.isArray(constraints)) return constraints
   throw new Inexpressible(
@@ -131,7 +131,7 @@ function refuseAllWithId(percent: number): void {
 
 /** Adds the value of each variant to `values`. */
 function variantBranches(
-  strategy: Members,
+  strategy: ForeignMembers,
   rollout: Rollout,
   feature: Feature,
   values: Map<string, Json>,
@@ -171,7 +171,7 @@ function variantBranches(
   return [...overridden, split]
 }
 
-const overridesOf = (variant: Members): Audience =>
+const overridesOf = (variant: ForeignMembers): ImportedAudience =>
   anyOf(
     listOf(variant['overrides'])
       .map(membersOf)
@@ -179,7 +179,7 @@ const overridesOf = (variant: Members): Audience =>
   )
 
 /** The value of a variant is its payload, or else its name. */
-function valueOf({ name, payload }: Members): Json {
+function valueOf({ name, payload }: ForeignMembers): Json {
   const { type, value } = membersOf(payload)
   if (value === undefined) return textOf(name)
   const [text = ''] = typeof value === 'string' ? [value] : textsIn([value])

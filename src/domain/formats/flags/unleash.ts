@@ -4,19 +4,19 @@ import { groupedBy } from '../../../base/grouped-by.js'
 import { isObject, listOf, membersOf, textOf } from '../../../base/unknown-json.js'
 import { productOf } from '../../flags/index.js'
 import { Inexpressible } from './audience.js'
-import { quoted, type ForeignFile, type Members } from './foreign-file.js'
+import { quoted, type ForeignFile, type ForeignMembers } from './foreign-file.js'
 import { draftOf, hasVariants, type Feature } from './unleash-strategies.js'
 
-const rowsOf = (list: unknown): readonly Members[] => listOf(list).map(membersOf)
+const rowsOf = (list: unknown): readonly ForeignMembers[] => listOf(list).map(membersOf)
 
 /** Those of the API's answer, and of the first version of an export. */
 const topFields = /^(version|features|segments|query|meta|total|strategies|projects|\w*[tT]ag\w*)$/
 
 /** Returns undefined for any other document. Throws INPUT_INVALID if it is not clear which environment is meant. */
-export function readUnleash(document: Members, chosen?: string): ForeignFile | undefined {
+export function readUnleash(document: ForeignMembers, chosen?: string): ForeignFile | undefined {
   const features = rowsOf(document['features'])
   const isExport = Array.isArray(document['featureStrategies'])
-  const isOfUnleash = (one: Members): boolean =>
+  const isOfUnleash = (one: ForeignMembers): boolean =>
     [one, ...rowsOf(one['environments'])].some((part) => productOf(part) === 'Unleash')
   const isAnswer =
     Object.keys(document).every((name) => topFields.test(name)) && features.some(isOfUnleash)
@@ -58,14 +58,14 @@ const lacksPlans =
   'An export has no release plans. If a flag has one, import the answer of /api/client/features instead.'
 
 /** The state of a flag in an environment has `enabled`, `strategies`, and perhaps `environment` and `variants`. */
-type StatesOf = (feature: Members) => readonly Members[]
+type StatesOf = (feature: ForeignMembers) => readonly ForeignMembers[]
 
 const statesInFeature: StatesOf = (feature) =>
   'strategies' in feature
     ? [{ enabled: feature['enabled'], strategies: feature['strategies'] }]
     : rowsOf(feature['environments']).map((one) => ({ ...one, environment: one['name'] }))
 
-function statesInExport(document: Members): StatesOf {
+function statesInExport(document: ForeignMembers): StatesOf {
   const byFeature = (list: string) => groupedBy(rowsOf(document[list]), (one) => one['featureName'])
   const states = byFeature('featureEnvironments')
   const strategies = byFeature('featureStrategies')
@@ -73,7 +73,7 @@ function statesInExport(document: Members): StatesOf {
     rowsOf(document['featureStrategySegments']),
     (one) => one['featureStrategyId'],
   )
-  const withSegments = (strategy: Members): Members => ({
+  const withSegments = (strategy: ForeignMembers): ForeignMembers => ({
     segments: links.get(strategy['id'])?.map((link) => link['segmentId']),
     ...strategy,
   })
@@ -87,7 +87,7 @@ function statesInExport(document: Members): StatesOf {
 }
 
 /** Returns an empty text for a file that names none. */
-function chooseEnvironment(states: readonly Members[], chosen: string | undefined): string {
+function chooseEnvironment(states: readonly ForeignMembers[], chosen: string | undefined): string {
   const names = [...new Set(states.map((one) => textOf(one['environment'])))].sort()
   if (chosen === undefined ? names.length <= 1 : names.includes(chosen))
     return chosen ?? names[0] ?? ''
@@ -103,8 +103,8 @@ function chooseEnvironment(states: readonly Members[], chosen: string | undefine
 }
 
 function refuseIncomplete(
-  state: Members | undefined,
-  [parent]: readonly Members[],
+  state: ForeignMembers | undefined,
+  [parent]: readonly ForeignMembers[],
   isExport: boolean,
 ): void {
   const strategies = state?.['strategies']

@@ -7,8 +7,15 @@ import { decodeText } from '../../../base/text.js'
 import { readBytes } from '../documents/read-text.js'
 import { badInput } from '../../../base/failures.js'
 import { looksLikeValue, readNumbers, isMissing } from './sample-numbers.js'
-import { readTables, refuseSparse, type Table } from './sample-table.js'
-import { isDay, isNumber, looksLikeTime, noTime, readTimes, type Column } from './sample-times.js'
+import { readTables, refuseSparse, type SampleTable } from './sample-table.js'
+import {
+  isDay,
+  isNumber,
+  looksLikeTime,
+  noTime,
+  readTimes,
+  type SampleColumn,
+} from './sample-times.js'
 
 /** Room for a month of samples taken every five seconds. */
 const samplesBytesMax = 32 * 1024 * 1024
@@ -58,7 +65,7 @@ export async function readSamplesText(file: string): Promise<string> {
   throw badInput(`${file} ${decoded.why}.`)
 }
 
-function seriesOf(table: Table): readonly MeasuredSeries[] {
+function seriesOf(table: SampleTable): readonly MeasuredSeries[] {
   const { first, names } = findHeader(table)
   const header = names.join('\n')
   const kept = table.rows.flatMap((cells, row) =>
@@ -78,7 +85,7 @@ function seriesOf(table: Table): readonly MeasuredSeries[] {
   }
   const given = rows.reduce((sum, cells) => sum + cells.length, 0)
   refuseSparse(() => placeOf(0), width * rows.length, given)
-  const columnAt = (at: number): Column => ({
+  const columnAt = (at: number): SampleColumn => ({
     cells: rows.map((cells) => cells[at] ?? ''),
     placeOf,
   })
@@ -130,7 +137,7 @@ function refuseMixed(
   rows: readonly number[],
   times: readonly number[],
   numbers: readonly number[],
-  { cells, placeOf }: Column,
+  { cells, placeOf }: SampleColumn,
 ): void {
   if (!hasRepeated(rows.map((row) => times[row] ?? 0))) return
   const rowAt = new Map<number, number>()
@@ -173,7 +180,7 @@ const timeName =
   /^[_@]?(time|times|timestamp|timestamps|ts|date|date[ _-]?time|day|zeit|datum|zeitpunkt|zeitstempel|uhrzeit|tag|fecha|hora|heure|date et heure|horodatage|data|tijd|datum[ /]+(uhr)?zeit)( ?[([].*[)\]])?$/i
 
 /** Finds the first sample row and the column names. Title rows above the header are skipped. */
-function findHeader({ columns, rows, placeOf }: Table): {
+function findHeader({ columns, rows, placeOf }: SampleTable): {
   readonly first: number
   readonly names: readonly string[]
 } {
@@ -213,13 +220,13 @@ function trimmed(cells: readonly string[]): readonly string[] {
 }
 
 interface TimeColumn {
-  readonly time: Column
+  readonly time: SampleColumn
   readonly at: number
   /** The column with the time of day, if that is separate from the date. */
   readonly clockAt?: number
 }
 
-function timeColumn(columns: readonly Column[], names: readonly string[]): TimeColumn {
+function timeColumn(columns: readonly SampleColumn[], names: readonly string[]): TimeColumn {
   const first = (at: number): string => columns[at]?.cells[0] ?? ''
   const fitting = [...columns.keys()].filter((at) => looksLikeTime(first(at)))
   const named = fitting.filter((at) => timeName.test(names[at] ?? ''))
@@ -251,7 +258,7 @@ function timeColumn(columns: readonly Column[], names: readonly string[]): TimeC
   return { time: { ...time, cells }, at, clockAt }
 }
 
-interface NamedColumn extends Column {
+interface NamedColumn extends SampleColumn {
   readonly at: number
   readonly name: string
 }

@@ -1,6 +1,6 @@
 /** Parses the numbers of a column as people and programs write them: `63.5`, `1.234,5 ms`, `12 %`, `n/a`. */
 import { badInput } from '../../../base/failures.js'
-import type { Column } from './sample-times.js'
+import type { SampleColumn } from './sample-times.js'
 
 interface NumberParts {
   /** The digits with their sign and separators. */
@@ -28,7 +28,7 @@ export const looksLikeValue = (cell: string): boolean =>
 
 /** Parses a column, with NaN for a missing sample. `usual` is the decimal separator that the file's format suggests. */
 export function readNumbers(
-  { cells, placeOf }: Column,
+  { cells, placeOf }: SampleColumn,
   usual: '.' | ',' | undefined,
 ): readonly number[] {
   // A fast path for the common case. It reads a large file several times faster.
@@ -77,7 +77,7 @@ function plainNumber(digits: string, decimal: string): string | undefined {
 
 /** Detects the decimal separator. `1.234` alone is ambiguous, but other cells may settle it. */
 function decimalOf(
-  { cells, placeOf }: Column,
+  { cells, placeOf }: SampleColumn,
   written: readonly (NumberParts | undefined)[],
   usual: '.' | ',' | undefined,
 ): '.' | ',' {

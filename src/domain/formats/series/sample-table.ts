@@ -6,7 +6,7 @@ import { findOpeningFence, pasteFaultInJson } from '../../../base/pasted-text.js
 import { isObject } from '../../../base/unknown-json.js'
 import { looksLikeTime } from './sample-times.js'
 
-export interface Table {
+export interface SampleTable {
   /** The name of the series in the file, or empty if only its columns have names. */
   readonly name: string
   /** Labels that distinguish series of the same name. */
@@ -19,7 +19,7 @@ export interface Table {
   readonly decimal?: '.' | ','
 }
 
-export async function readTables(text: string, file: string): Promise<readonly Table[]> {
+export async function readTables(text: string, file: string): Promise<readonly SampleTable[]> {
   const fence = findOpeningFence(text)
   if (fence !== undefined) throw badInput(`${file}, line ${fence.line}: ${fence.why}.`)
   return /^\s*[[{]/.test(text) ? readJson(text, file) : [await readCsv(text, file)]
@@ -37,7 +37,7 @@ export function refuseSparse(place: () => string, cells: number, given: number):
   )
 }
 
-async function readCsv(text: string, file: string): Promise<Table> {
+async function readCsv(text: string, file: string): Promise<SampleTable> {
   // Excel can name the delimiter in the first line.
   const [hint = '', said] = /^sep=(.)\n/i.exec(text) ?? []
   const delimiter = said ?? delimiterOf(text)
@@ -123,8 +123,8 @@ type Scalar = string | number | boolean | null
  * Reads the JSON of Prometheus, Grafana, Graphite, CloudWatch and similar systems. It searches the document for times
  * and values, which may be pairs, objects, or two parallel lists.
  */
-function readJson(text: string, file: string): readonly Table[] {
-  const tables: Table[] = []
+function readJson(text: string, file: string): readonly SampleTable[] {
+  const tables: SampleTable[] = []
   try {
     for (const document of parseJson(text, file)) collect(document, '', tables, file)
   } catch (error) {
@@ -166,7 +166,7 @@ function parseJson(text: string, file: string): readonly unknown[] {
 function collect(
   node: unknown,
   above: string,
-  tables: Table[],
+  tables: SampleTable[],
   file: string,
   tagsAbove = '',
 ): void {

@@ -5,7 +5,7 @@
 import { definedFields } from '../../../base/defined-fields.js'
 import { badInput } from '../../../base/failures.js'
 
-export interface Column {
+export interface SampleColumn {
   readonly cells: readonly string[]
   /** Returns a row's position for error messages: "latency.csv, line 5". */
   readonly placeOf: (row: number) => string
@@ -19,7 +19,7 @@ export const isDay = (text: string): boolean => partsOf(text)?.clock === undefin
 export const isNumber = (text: string): boolean => /^\d+([.,]\d+)?$/.test(text)
 
 /** Returns the times in milliseconds since 1970, in the order of the cells. */
-export function readTimes({ cells, placeOf }: Column): readonly number[] {
+export function readTimes({ cells, placeOf }: SampleColumn): readonly number[] {
   // A fast path for the common case. It reads a large file several times faster.
   if (cells.every(isPlainIso)) return cells.map((cell) => Date.parse(cell))
   const first = cells[0] ?? ''
@@ -218,7 +218,7 @@ function momentOf(parts: DateParts, order: Order): number | undefined {
     : Date.UTC(year, month - 1, day, hour, minute, second, ms) - zone * 60_000
 }
 
-function orderOf({ cells, placeOf }: Column, parts: readonly DateParts[]): Order {
+function orderOf({ cells, placeOf }: SampleColumn, parts: readonly DateParts[]): Order {
   const open = parts.filter(({ isAmbiguous, first, second }) => isAmbiguous && first !== second)
   if (open.length === 0) return 'day first'
   const dayFirst = open.some(({ first, isDotted }) => first > 12 || isDotted === true)

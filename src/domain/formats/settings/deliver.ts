@@ -16,7 +16,7 @@ import { refuseHiddenLines, refuseHiddenNames, requireText, type Secrets } from 
 import { hiddenAmong, joinedTreeOf, refuseClashes } from './several-prefixes.js'
 import { isEmptyMapping, layoutPathsOver, treeAt } from './tree.js'
 import { Undeliverable } from './undeliverable.js'
-import { Unwritable, type Place } from './write/places.js'
+import { Unwritable, type WrittenPlace } from './write/places.js'
 import { configMapNameOf } from './write/write-configmap.js'
 import { placedVariablesOf } from './write/write-env.js'
 import { writeSettings } from './write/write-settings.js'
@@ -25,7 +25,7 @@ export {
   refuseHiddenLines,
   requireText,
   textsIn,
-  type Secret,
+  type GuardedSecret,
   type Secrets,
 } from './secret-guards.js'
 export { variablesOf } from './write/write-env.js'
@@ -36,7 +36,7 @@ export const variableBytesMax = 128 * 1024
 /** All variables, or less if `ulimit -s` is low. macOS takes this much, and Linux usually twice as much. Exceeded: the same. */
 const environmentBytesMax = 1024 * 1024
 
-export type Environment = ReadonlyMap<string, string>
+export type EnvironmentVariables = ReadonlyMap<string, string>
 
 /** Values by their paths, with the layouts above them. An opened secret stands in the place of its sealed value. */
 type Values = ReadonlyMap<string, Json>
@@ -50,7 +50,7 @@ export interface EnvironmentReading {
   /** The names that a setting may have although they can run code. */
   readonly allowed?: readonly string[]
   /** The variables that the program has unless a setting replaces them. */
-  readonly inherited?: Environment
+  readonly inherited?: EnvironmentVariables
   readonly command?: readonly string[]
   /** What this system allows for all variables and arguments. If it is known, inherited ones count only towards it. */
   readonly systemBytesMax?: number | undefined
@@ -72,20 +72,24 @@ export interface FileReading {
   readonly omitsFlags?: boolean
 }
 
-export type Reading = EnvironmentReading | FileReading
+export type DeliveryReading = EnvironmentReading | FileReading
 
 /** Throws {@link Undeliverable}. Only a binary secret that is a whole file gives bytes. No values give an empty result. */
-export function deliver(reading: EnvironmentReading, values: Values, secrets?: Secrets): Environment
+export function deliver(
+  reading: EnvironmentReading,
+  values: Values,
+  secrets?: Secrets,
+): EnvironmentVariables
 export function deliver(
   reading: FileReading,
   values: Values,
   secrets?: Secrets,
 ): string | Uint8Array
 export function deliver(
-  reading: Reading,
+  reading: DeliveryReading,
   values: Values,
   secrets: Secrets = new Map(),
-): Environment | string | Uint8Array {
+): EnvironmentVariables | string | Uint8Array {
   const result = attempt(reading, values, secrets)
   if (result instanceof Undeliverable) throw withFullBlame(result, reading, values, secrets)
   return result
@@ -93,7 +97,7 @@ export function deliver(
 
 /** Returns what {@link deliver} would throw, or null. */
 export function findUndeliverable(
-  reading: Reading,
+  reading: DeliveryReading,
   values: Values,
   secrets: Secrets = new Map(),
 ): Undeliverable | null {
@@ -102,10 +106,10 @@ export function findUndeliverable(
 }
 
 function attempt(
-  reading: Reading,
+  reading: DeliveryReading,
   values: Values,
   secrets: Secrets,
-): Environment | string | Uint8Array | Undeliverable {
+): EnvironmentVariables | string | Uint8Array | Undeliverable {
   const { from } = reading
   const whole = secrets.get(from)
   if (whole?.kind === 'binary' && reading.as === 'text') return whole.bytes
@@ -142,7 +146,7 @@ function attempt(
 /** A layout decides names and types, so it shares the blame unless the fault is the same without it. */
 function withFullBlame(
   fault: Undeliverable,
-  reading: Reading,
+  reading: DeliveryReading,
   values: Values,
   secrets: Secrets,
 ): Undeliverable {
@@ -161,14 +165,14 @@ function withFullBlame(
 }
 
 /** Returns the paths that hold this place of the tree, or its folder under each prefix if no single value does. */
-function pathsAt(reads: readonly string[], place: Place, values: Values): readonly string[] {
+function pathsAt(reads: readonly string[], place: WrittenPlace, values: Values): readonly string[] {
   const paths = reads.map((read) => pathAt(read, place, values))
   const set = paths.filter((path) => values.has(path))
   return set.length > 0 ? set : paths
 }
 
 /** Returns the path of the value that holds this place of the tree, or else of its folder. */
-function pathAt(from: string, place: Place, values: Values): string {
+function pathAt(from: string, place: WrittenPlace, values: Values): string {
   let path = from
   for (const step of place) {
     if (!values.has(path) || isEmptyMapping(values.get(path))) path = pathOfName(path, String(step))
@@ -203,7 +207,9 @@ export function startBytesOf(
 
 /** Returns the values without the flags that the reading omits. Without `as`, null flags stay. */
 export function settingsIn(
-  reading: Pick<FileReading, 'from' | 'shared' | 'omitsFlags'> & { readonly as?: Reading['as'] },
+  reading: Pick<FileReading, 'from' | 'shared' | 'omitsFlags'> & {
+    readonly as?: DeliveryReading['as']
+  },
   values: Values,
 ): Values {
   const folders = flagFoldersOf(placesOf(reading))
@@ -212,7 +218,7 @@ export function settingsIn(
   return lackingNull.has(reading.as) ? withoutNullFlags(folders, values) : values
 }
 
-const lackingNull: ReadonlySet<Reading['as'] | undefined> = new Set([
+const lackingNull: ReadonlySet<DeliveryReading['as'] | undefined> = new Set([
   'environment',
   'env',
   'docker-env',
@@ -235,7 +241,7 @@ function withoutNullFlags(folders: readonly string[], values: Values): Values {
   return kept
 }
 
-function environmentOf(reading: EnvironmentReading, values: Values): Environment {
+function environmentOf(reading: EnvironmentReading, values: Values): EnvironmentVariables {
   const { allowed = [], inherited = [], command = [], systemBytesMax } = reading
   const environment = new Map(inherited)
   const settings = settingsIn({ ...reading, omitsFlags: reading.hasPort === true }, values)

@@ -5,16 +5,16 @@ import type { SettingsFormat } from './formats.js'
 import { isRawMap, plainWord, type RawMap, type RawValue } from './raw-value.js'
 import { setMember, spellingOf } from './spelling.js'
 import { treeAt, treeOf } from './tree.js'
-import { isList, leavesOf, placeText, type Place } from './write/places.js'
+import { isList, leavesOf, placeText, type WrittenPlace } from './write/places.js'
 import { envValue, flatVariableName } from './write/write-env.js'
-import { textOf } from './write/write-json.js'
+import { writtenText } from './write/write-json.js'
 
 export const isFlat = (format: SettingsFormat): boolean =>
   !['json', 'yaml', 'toml', 'text'].includes(format)
 
 const isEnv = (format: SettingsFormat): boolean => format === 'env' || format === 'docker-env'
 
-const flatName = (format: SettingsFormat, place: Place): string =>
+const flatName = (format: SettingsFormat, place: WrittenPlace): string =>
   isEnv(format) ? flatVariableName(place) : placeText(place, '.')
 
 /**
@@ -29,7 +29,7 @@ export function treeAsParsed(
 ): RawValue {
   const tree = treeAt(prefix.slice(0, -1), values) ?? treeOf(prefix, values)
   if (!isFlat(format) || !isRawMap(tree)) return tree
-  const nameOf = (place: Place): string =>
+  const nameOf = (place: WrittenPlace): string =>
     isRawMap(file) && file.has(place.join('/')) ? place.join('/') : flatName(format, place)
   const flatten = (mapping: RawMap, spelled = mapping): Map<string, RawValue> => {
     const flat = new Map<string, RawValue>()
@@ -47,9 +47,9 @@ export function treeAsParsed(
   return top
 }
 
-function parsedText(format: SettingsFormat, value: RawValue, place: Place): RawValue {
+function parsedText(format: SettingsFormat, value: RawValue, place: WrittenPlace): RawValue {
   if (format === 'ini' && value === null) return null
-  const text = textOf(format, value, place)
+  const text = writtenText(format, value, place)
   const isQuoted =
     format === 'configmap' ||
     (format === 'env' && envValue(value, place) !== text) ||
@@ -62,11 +62,16 @@ export interface Nesting {
   /** Whether this is a sealed value that may have names inside. */
   readonly isClosed: (value: RawValue) => boolean
   /** Whether this mapping of the active tree is one value, and no folder. */
-  readonly isOneValue: (names: Place) => boolean
+  readonly isOneValue: (names: WrittenPlace) => boolean
 }
 
 /** Puts the lines of a flat file at the places of `active` that print their names. Other lines stay as they are. */
-export function nestLike(file: RawMap, active: RawMap, how: Nesting, above: Place = []): RawMap {
+export function nestLike(
+  file: RawMap,
+  active: RawMap,
+  how: Nesting,
+  above: WrittenPlace = [],
+): RawMap {
   const hasSections = how.format === 'ini' && above.length === 0
   const places = hasSections ? undefined : placesOfLines(file, active, how, above)
   const top = new Map<string, RawValue>()
@@ -112,14 +117,14 @@ function placesOfLines(
   file: RawMap,
   active: RawMap,
   { format, isClosed, isOneValue }: Nesting,
-  above: Place,
-): ReadonlyMap<string, Place> {
-  const places = new Map<string, Place>()
+  above: WrittenPlace,
+): ReadonlyMap<string, WrittenPlace> {
+  const places = new Map<string, WrittenPlace>()
   /** The lists and mappings inside values, by the start of their members' names. A new line can add to them. */
-  const starts = new Map<string, { readonly place: Place; readonly owner: Place }>()
-  const inFile = new Set<Place | undefined>()
+  const starts = new Map<string, { readonly place: WrittenPlace; readonly owner: WrittenPlace }>()
+  const inFile = new Set<WrittenPlace | undefined>()
   const separator = isEnv(format) ? '_' : '.'
-  const visit = (value: RawValue, place: Place, outer?: Place): void => {
+  const visit = (value: RawValue, place: WrittenPlace, outer?: WrittenPlace): void => {
     // A name that the file spells as the cluster does is that setting, whatever else would print it.
     if (file.has(place.join('/'))) return
     const name = flatName(format, place)
@@ -156,7 +161,7 @@ function placesOfLines(
 }
 
 /** `[2].host` gives 2 and `host`. */
-function dottedSteps(text: string): Place | undefined {
+function dottedSteps(text: string): WrittenPlace | undefined {
   const steps = [...text.matchAll(/\[(0|[1-9]\d{0,8})\]|\.([^.[]+)/gy)]
   if (steps.map(([all]) => all).join('') !== text) return undefined
   return steps.map(([, index, name]) => name ?? Number(index))

@@ -1,6 +1,6 @@
 /** Flattens JSON and YAML into settings with dotted names, and keeps going after a mistake in YAML. */
 import { pushAll } from '../../../base/lists.js'
-import type { Setting } from '../../risk/index.js'
+import type { RiskSetting } from '../../risk/index.js'
 import type { OddLine } from './line-setting.js'
 import type { ValueNode } from '@humanwhocodes/momoa'
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, type Node, type YAMLMap } from 'yaml'
@@ -9,7 +9,7 @@ import { definedFields } from '../../../base/defined-fields.js'
 import { parseErrorOf, parseJsonTree } from './read-json.js'
 import { inPlainWords, isMergeKey, parseYamlDocuments } from './read-yaml.js'
 
-export interface FileSetting extends Setting {
+export interface FileSetting extends RiskSetting {
   /** The line number, from 1. */
   readonly line: number
   /** Set if a reader has joined several lines into the text without knowing their format. */

@@ -2,7 +2,7 @@
 import type { Quote } from '../../../core/approval/index.js'
 
 /** A part of a text, from the offset `start` to before `end`. */
-export interface Span {
+export interface LineSpan {
   readonly start: number
   readonly end: number
 }
@@ -21,7 +21,7 @@ export interface LineSetting {
   /** The line number, from 1. */
   readonly line: number
   /** Where the value is, with its quotes. */
-  readonly span: Span
+  readonly span: LineSpan
   /** The comment after the value. Only `.env` has one. */
   readonly comment?: string
   /** The name has no value, as a switch of MySQL has none. */

@@ -12,11 +12,11 @@ import {
   type Quote,
 } from '../../../core/approval/index.js'
 import type { Json } from '../../../core/signing/index.js'
-import { isRawMap, Plain, Restored, type RawValue } from './raw-value.js'
+import { isRawMap, PlainValue, RestoredValue, type RawValue } from './raw-value.js'
 import { spellingOf, type Spelling } from './spelling.js'
 
 /** One value of a file. */
-export interface Placed {
+export interface PlacedSetting {
   /** The names that lead to it from the top of the file. */
   readonly names: readonly string[]
   /** The spelling of each of `names`. */
@@ -41,7 +41,7 @@ type Found<Kind> = Map<string, Map<string, Kind>>
  * if they are not just those of `values`.
  */
 export function makeLayout(
-  values: readonly Placed[],
+  values: readonly PlacedSetting[],
   kept?: Layout,
   bindsMarks = false,
   orders?: ReadonlyMap<string, Iterable<string>>,
@@ -106,7 +106,8 @@ export function makeLayout(
   }
 
   function visit(written: RawValue, value: Json, place: LayoutPlace, isTyped: boolean): void {
-    const text = written instanceof (isTyped ? Plain : Restored) ? written.text : undefined
+    const text =
+      written instanceof (isTyped ? PlainValue : RestoredValue) ? written.text : undefined
     if (typeof value === 'string') {
       if (looksLikeOtherType(value)) noteMark(strings, place, value, text !== undefined)
     } else if (typeof value === 'number') {

@@ -6,13 +6,13 @@ import { numberIn } from '../../../base/numbers.js'
 import { isObject } from '../../../base/unknown-json.js'
 import { isWellFormed, type Json } from '../../../core/signing/index.js'
 
-export type RawValue = Plain | string | boolean | null | readonly RawValue[] | RawMap
+export type RawValue = PlainValue | string | boolean | null | readonly RawValue[] | RawMap
 export type RawMap = ReadonlyMap<string, RawValue>
 
 type Scalar = string | number | boolean | null
 
 /** An unquoted scalar. */
-export class Plain {
+export class PlainValue {
   readonly text: string
   /** The value by the shared rule above, used when the path's active value does not decide the type. */
   readonly value: Scalar
@@ -29,7 +29,7 @@ export class Plain {
 }
 
 /** A bare word that is spelled as the layout says, in whatever format the file is. */
-export class Restored extends Plain {}
+export class RestoredValue extends PlainValue {}
 
 /** The reason why a file cannot be read, with the line number (from 1). */
 export class ParseError extends Error {
@@ -56,8 +56,11 @@ export function wholeText(text: string, line: () => number): string {
   throw new ParseError(halfCharacter, line())
 }
 
-export function plainWord(text: string): Plain {
-  return new Plain(text, text === 'true' || text === 'false' ? text === 'true' : plainNumber(text))
+export function plainWord(text: string): PlainValue {
+  return new PlainValue(
+    text,
+    text === 'true' || text === 'false' ? text === 'true' : plainNumber(text),
+  )
 }
 
 /** 2500 and 0.25 become numbers. 1.10, 007, 7423e12 and 1_000 would lose characters, so they stay strings. */
@@ -68,7 +71,7 @@ export function plainNumber(text: string): string | number {
 
 /** Converts by the file format's own rules, for documents such as people, policies, schemas and clusters. */
 export function inFormat(written: RawValue): Json {
-  if (written instanceof Plain) return written.inFormat
+  if (written instanceof PlainValue) return written.inFormat
   if (isRawMap(written)) {
     return Object.fromEntries([...written].map(([name, item]) => [name, inFormat(item)]))
   }
@@ -82,7 +85,7 @@ export function valueAt(path: string, written: RawValue, inEffect?: Json): Json 
 
 /** If the active value is a string, so is the new one. A number implies nothing: 1.10 after 1.9 is a version. */
 function valueFor(written: RawValue, inEffect?: Json): Json {
-  if (written instanceof Plain) {
+  if (written instanceof PlainValue) {
     if (written.value === null) return null
     if (typeof inEffect !== 'string') return written.value
     // The remark on `off` advises to write false, so that must give a boolean.
@@ -128,7 +131,7 @@ function itemsBefore(before: readonly Json[]): (item: RawValue) => Json | undefi
 export function nameOfItem(item: ReadonlyMap<string, RawValue | Json>): string | undefined {
   for (const field of ['id', 'name']) {
     const given = item.get(field)
-    const name = given instanceof Plain ? given.text : given
+    const name = given instanceof PlainValue ? given.text : given
     if (typeof name === 'string' || typeof name === 'number') return `${field} ${name}`
   }
   return undefined
@@ -148,7 +151,7 @@ export function remarksOn(
   at: string,
   isTyped = true,
 ): readonly string[] {
-  if (written instanceof Plain) {
+  if (written instanceof PlainValue) {
     if (!isTyped && isSwitchWord(written.text)) return []
     const remark =
       typeof value === 'string' ? (remarkOn(value) ?? remarkOnKept(written, value)) : undefined
@@ -170,7 +173,7 @@ export function remarksOn(
 }
 
 /** `value` differs from the written text if it is a masked secret, which gets no remark. */
-function remarkOnKept(written: Plain, value: string): string | undefined {
+function remarkOnKept(written: PlainValue, value: string): string | undefined {
   if (typeof written.value === 'string' || value !== written.text) return undefined
   return `${value} stays a string, because the active value is one. For a ${typeof written.value}, set it once with \`countersign propose --set\`.`
 }

@@ -8,9 +8,9 @@ import {
   isRawMap,
   nameOfItem,
   ParseError,
-  Plain,
+  PlainValue,
   plainWord,
-  Restored,
+  RestoredValue,
   type RawMap,
   type RawValue,
 } from './raw-value.js'
@@ -41,30 +41,31 @@ function restore(written: RawValue, active: RawValue, format: SettingsFormat): R
   }
   if (isList(written)) return isList(active) ? restoreList(written, active, format) : written
   if (written === null || typeof written === 'boolean') return written
-  const text = written instanceof Plain ? written.text : written
+  const text = written instanceof PlainValue ? written.text : written
   // Only a ConfigMap prints a number in quotes. Elsewhere, quotes are an edit that asks for a string.
-  const isWord = written instanceof Plain || format === 'configmap'
-  if (active instanceof Plain) {
+  const isWord = written instanceof PlainValue || format === 'configmap'
+  if (active instanceof PlainValue) {
     const isSame = text === active.text
-    if (isSame && (isWord || losesBareness(active, format))) return new Restored(text, active.value)
+    if (isSame && (isWord || losesBareness(active, format)))
+      return new RestoredValue(text, active.value)
     const isFloat = typeof active.value === 'number' && active.text.endsWith('.0')
     if (isWord && isFloat && /^-?[1-9]\d{0,14}\.0$/.test(text))
-      return new Restored(text, Number(text))
+      return new RestoredValue(text, Number(text))
   }
   if (!isFlat(format) || active === null) return written
   if (active === closedJson || isList(active) || isRawMap(active)) {
     const data = dataIn(text)
     if (data !== undefined) return restore(data, active, 'json')
     if (active !== closedJson) return written
-  } else if (typeof (active instanceof Plain ? active.value : active) === 'string') {
-    return written instanceof Plain && (text === active || active === closedText)
-      ? new Plain(text, text)
+  } else if (typeof (active instanceof PlainValue ? active.value : active) === 'string') {
+    return written instanceof PlainValue && (text === active || active === closedText)
+      ? new PlainValue(text, text)
       : written
   }
   return isWord ? plainWord(text) : written
 }
 
-function losesBareness(active: Plain, format: SettingsFormat): boolean {
+function losesBareness(active: PlainValue, format: SettingsFormat): boolean {
   if (typeof active.value !== 'string' || format === 'yaml') return false
   return (format !== 'json' && format !== 'toml') || quotedTreeFor(format, active) !== active.text
 }

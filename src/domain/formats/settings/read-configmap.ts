@@ -1,5 +1,5 @@
 /** Reads the `data` of a Kubernetes ConfigMap. Its name, labels and annotations are not settings. */
-import { isRawMap, ParseError, Plain, type RawMap, type RawValue } from './raw-value.js'
+import { isRawMap, ParseError, PlainValue, type RawMap, type RawValue } from './raw-value.js'
 
 export function dataOfConfigMap(document: RawValue): RawMap {
   if (!isRawMap(document) || textOf(document.get('kind')) !== 'ConfigMap') {
@@ -20,11 +20,11 @@ export function dataOfConfigMap(document: RawValue): RawMap {
 function mappingAt(document: RawMap, field: string): RawMap {
   const value = document.get(field) ?? null
   if (isRawMap(value)) return value
-  if (value === null || (value instanceof Plain && value.value === null)) return new Map()
+  if (value === null || (value instanceof PlainValue && value.value === null)) return new Map()
   throw new ParseError(`${field} is not a mapping of names to strings`)
 }
 
 function textOf(value: RawValue | undefined): string | undefined {
-  const scalar = value instanceof Plain ? value.inFormat : value
+  const scalar = value instanceof PlainValue ? value.inFormat : value
   return typeof scalar === 'string' ? scalar : undefined
 }

@@ -2,14 +2,14 @@
 import { looksLikeOtherType, readBareText } from '../../../core/approval/index.js'
 import type { Json } from '../../../core/signing/index.js'
 import { formatOf } from './formats.js'
-import { isRawMap, Plain, type RawValue } from './raw-value.js'
+import { isRawMap, PlainValue, type RawValue } from './raw-value.js'
 import { readValues } from './read-values.js'
 
 export async function readDelivered(file: string, isForHelm: boolean): Promise<Json> {
   // In the other formats, quotes do not decide a type.
   const isTyped = ['yaml', 'json', 'toml'].includes(formatOf(file) ?? '')
   const deliver = (written: RawValue): Json => {
-    if (written instanceof Plain) {
+    if (written instanceof PlainValue) {
       const { value } = written
       const isBare = isTyped && typeof value === 'string' && looksLikeOtherType(value)
       return isBare ? readBareText(value, isForHelm) : value

@@ -2,7 +2,7 @@
 import { parse, type DocumentNode, type ValueNode } from '@humanwhocodes/momoa'
 import { depthMax } from '../documents/read-text.js'
 import { numberIn } from '../../../base/numbers.js'
-import { ParseError, Plain, wholeText, type RawValue } from './raw-value.js'
+import { ParseError, PlainValue, wholeText, type RawValue } from './raw-value.js'
 
 export function readJson(text: string): RawValue {
   try {
@@ -71,8 +71,8 @@ export function parseErrorOf(error: unknown): ParseError {
 const quotesOfJson = 'In JSON, keys and strings need double quotes, and a backslash is written \\\\'
 
 /** JSON has quotes for strings, so 12.50 is a number. Only one that would be rounded stays text. */
-function jsonNumber(text: string): Plain {
-  return new Plain(text, numberIn(text) ?? text, Number(text))
+function jsonNumber(text: string): PlainValue {
+  return new PlainValue(text, numberIn(text) ?? text, Number(text))
 }
 
 const tooDeep = (line?: number): ParseError =>

@@ -3,7 +3,7 @@ import path from 'node:path'
 import { badInput } from '../../../base/failures.js'
 import { findOpeningFence } from '../../../base/pasted-text.js'
 import { withoutLastBreak } from '../../../base/text.js'
-import { readBytes, readTextFile, textOf } from '../documents/read-text.js'
+import { readBytes, readTextFile, decodeFile } from '../documents/read-text.js'
 import type { RawValue } from './raw-value.js'
 import { readValues } from './read-values.js'
 
@@ -21,7 +21,7 @@ export function readOneValue(
 
 async function textIn(file: string, name: string, remarks: string[]): Promise<string> {
   const bytes = await readBytes(file)
-  const text = textOf(bytes, file)
+  const text = decodeFile(bytes, file)
   const fence = /\.(md|markdown)$/i.test(name) ? undefined : findOpeningFence(text)
   if (fence !== undefined) remarks.push(`${name}, line ${fence.line}: ${fence.why}.`)
   if (text === '') remarks.push(`${name} is empty, so the value is an empty string.`)

@@ -6,7 +6,7 @@
 import { parse, TomlError } from 'smol-toml'
 import { numberIn } from '../../../base/numbers.js'
 import { depthMax } from '../documents/read-text.js'
-import { ParseError, Plain, type RawValue } from './raw-value.js'
+import { ParseError, PlainValue, type RawValue } from './raw-value.js'
 
 export function readToml(text: string): RawValue {
   try {
@@ -17,7 +17,7 @@ export function readToml(text: string): RawValue {
     const [first = ''] = error.message.split('\n')
     throw new ParseError(first.replace(/^Invalid TOML document: |\.$/g, ''), error.line)
   }
-  const scalars: Plain[] = []
+  const scalars: PlainValue[] = []
   return writtenOf(parse(marked(text, scalars)), 0)
 
   function writtenOf(value: unknown, depth: number): RawValue {
@@ -39,7 +39,7 @@ export const tomlTokens =
   /#[^\n]*|"""(?:[^\\]|\\[^])*?"{3,5}|'''[^]*?'{3,5}|"(?:[^"\\]|\\[^])*"|'[^']*'|\d{4}-\d\d-\d\d \d\d:[\w:.+-]+|[\w:.+-]+|[[\]{}=,\n]/g
 
 /** Rewrites a valid text, and adds its numbers and dates to `scalars`. */
-function marked(text: string, scalars: Plain[]): string {
+function marked(text: string, scalars: PlainValue[]): string {
   const open: string[] = []
   let isName = true
   return text.replace(tomlTokens, (token) => {
@@ -59,9 +59,9 @@ function marked(text: string, scalars: Plain[]): string {
 }
 
 /** A date, `inf`, `nan` and a number that JSON cannot hold stay text. */
-function scalarOf(token: string): Plain {
+function scalarOf(token: string): PlainValue {
   const digits = token.replaceAll('_', '').replace(/^\+/, '')
   const text = /^0[xob]/.test(digits) ? BigInt(digits).toString() : digits
   const value = /^-?\d+(\.\d+)?(e[-+]?\d+)?$/i.test(text) ? numberIn(text) : undefined
-  return value === undefined ? new Plain(token, token) : new Plain(text, value)
+  return value === undefined ? new PlainValue(token, token) : new PlainValue(text, value)
 }

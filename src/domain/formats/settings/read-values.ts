@@ -3,7 +3,7 @@ import path from 'node:path'
 import { badInput } from '../../../base/failures.js'
 import { findOpeningFence, findPasteFault } from '../../../base/pasted-text.js'
 import { looksLikeJson } from '../documents/read-document.js'
-import { exactTextOf, readBytes, readInput, textOf } from '../documents/read-text.js'
+import { exactTextOf, readBytes, readInput, decodeFile } from '../documents/read-text.js'
 import { formatOf, settingsFormats, type SettingsFormat } from './formats.js'
 import { dataOfConfigMap } from './read-configmap.js'
 import { readToml } from './read-toml.js'
@@ -11,10 +11,10 @@ import { readJson } from './read-json.js'
 import type { EmptySection, LineSetting, ReadLines } from './line-setting.js'
 import { lineReaders } from './read-lines.js'
 import { readYaml } from './read-yaml.js'
-import { isRawMap, ParseError, Plain, plainWord, type RawValue } from './raw-value.js'
+import { isRawMap, ParseError, PlainValue, plainWord, type RawValue } from './raw-value.js'
 import { setMember } from './spelling.js'
 
-export interface Reading {
+export interface SettingsReading {
   /** What the file name `-` stands for. */
   readonly stdin?: AsyncIterable<Uint8Array>
   /** Gets a line for each setting that other programs would read differently. */
@@ -27,7 +27,7 @@ export interface Reading {
 export async function readValues(
   file: string,
   given?: SettingsFormat,
-  reading: Reading = {},
+  reading: SettingsReading = {},
 ): Promise<RawValue> {
   const input = file === '-' ? reading.stdin : undefined
   const shown = input === undefined ? file : 'standard input'
@@ -42,7 +42,7 @@ export async function readValues(
     )
   }
   const bytes = input === undefined ? await readBytes(file) : await readInput(input)
-  const text = format === 'text' ? exactTextOf(bytes, shown) : textOf(bytes, shown)
+  const text = format === 'text' ? exactTextOf(bytes, shown) : decodeFile(bytes, shown)
   const fence = format === 'text' && !/^\.(md|markdown)$/i.test(ending) && findOpeningFence(text)
   if (fence) warningsOf(shown, reading)(fence.line, fence.why)
   const isAssumed = given === undefined && formatOf(file) === undefined
@@ -50,7 +50,7 @@ export async function readValues(
 }
 
 const warningsOf =
-  (shown: string, { warn }: Reading): Warn =>
+  (shown: string, { warn }: SettingsReading): Warn =>
   (line, why) =>
     warn?.(`${shown}, line ${line}: ${why}`)
 
@@ -59,7 +59,7 @@ export function readValuesText(
   text: string,
   format: SettingsFormat,
   shown: string,
-  reading: Reading,
+  reading: SettingsReading,
   isAssumed = false,
 ): RawValue {
   try {
@@ -197,10 +197,10 @@ function namesOf(
  */
 export function parseTyped(text: string): RawValue {
   const trimmed = text.trim()
-  if (trimmed === 'null') return new Plain(text, null)
+  if (trimmed === 'null') return new PlainValue(text, null)
   if (!/^[{["]/.test(trimmed)) {
     const word = plainWord(trimmed)
-    return typeof word.value === 'string' ? new Plain(text, text) : word
+    return typeof word.value === 'string' ? new PlainValue(text, text) : word
   }
   try {
     JSON.parse(text)

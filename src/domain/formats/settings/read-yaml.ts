@@ -19,7 +19,7 @@ import { isAmbiguousName } from '../../../core/approval/index.js'
 import { findLookAlike } from './look-alikes.js'
 import {
   ParseError,
-  Plain,
+  PlainValue,
   plainNumber,
   secondDocument,
   wholeText,
@@ -203,8 +203,8 @@ class Reader {
       )
     }
     if (/^[\w.-]+:\p{Zs}/u.test(text)) throw this.#error(node, noBlank(text))
-    if (typeof value === 'boolean' || value === null) return new Plain(text, value)
-    return new Plain(text, plainNumber(text), value as string | number)
+    if (typeof value === 'boolean' || value === null) return new PlainValue(text, value)
+    return new PlainValue(text, plainNumber(text), value as string | number)
   }
 
   #names(node: YAMLMap, depth: number): RawMap {
@@ -213,7 +213,7 @@ class Reader {
     let hasMerge = false
     for (const { key, value } of node.items as { key: Node | null; value: Node | null }[]) {
       const written = this.#name(key, node)
-      const name = written instanceof Plain ? written.text : written
+      const name = written instanceof PlainValue ? written.text : written
       // YAML reads `{hosts: a,b}` as two keys, but the author meant one string.
       if (value === null) {
         const advice = 'Put a string with a comma in quotes'
@@ -229,7 +229,7 @@ class Reader {
         continue
       }
       this.#refuseTextOfNames(key ?? node, value)
-      const isBareName = written instanceof Plain && isAmbiguousName(name)
+      const isBareName = written instanceof PlainValue && isAmbiguousName(name)
       setMember(
         names,
         name,
@@ -247,15 +247,15 @@ class Reader {
     return names
   }
 
-  #name(key: Node | null, node: Node): Plain | string {
+  #name(key: Node | null, node: Node): PlainValue | string {
     if (key !== null && isAlias(key)) {
       const { written } = this.#anchored(key, key.source)
-      if (typeof written === 'string' || written instanceof Plain) return written
+      if (typeof written === 'string' || written instanceof PlainValue) return written
     }
     if (!isScalar(key) || isEmpty(key)) {
       throw this.#error(key ?? node, 'a key is not a string: put it in quotes')
     }
-    return this.#written(key, 0) as Plain | string
+    return this.#written(key, 0) as PlainValue | string
   }
 
   #merged(value: Node, depth: number): readonly RawMap[] {

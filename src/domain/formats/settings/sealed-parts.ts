@@ -16,7 +16,7 @@ import { groupedBy } from '../../../base/grouped-by.js'
 import { isObject } from '../../../base/unknown-json.js'
 import { canonicalText, sha256Hex, type Json } from '../../../core/signing/index.js'
 import { Undeliverable } from './undeliverable.js'
-import type { Place } from './write/places.js'
+import type { WrittenPlace } from './write/places.js'
 
 export { isPlaceholder, listOfPart }
 
@@ -84,14 +84,14 @@ export function fieldPathOf(path: string): string {
 export interface Gap {
   /** The path of the part. It follows from the place alone, so no placeholder can fetch the secret of another field. */
   readonly path: string
-  readonly place: Place
+  readonly place: WrittenPlace
   /** False if the placeholder names another place: its item was moved or changed without its secret. */
   readonly isInPlace: boolean
 }
 
 /** Replaces each placeholder of the value at `list` for which `fill` returns something. */
 export function fillGaps(list: string, whole: Json, fill: (gap: Gap) => Json | undefined): Json {
-  const visit = (value: Json, steps: readonly string[], place: Place): Json => {
+  const visit = (value: Json, steps: readonly string[], place: WrittenPlace): Json => {
     if (typeof value !== 'object' || value === null) return value
     if (isPlaceholder(value)) {
       const name = steps.join('/')

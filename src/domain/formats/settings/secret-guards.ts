@@ -10,18 +10,18 @@ import { Unwritable } from './write/places.js'
 import { placedVariablesOf, variablesOf } from './write/write-env.js'
 
 /** What a reader has made of a sealed value. */
-export type Secret =
+export type GuardedSecret =
   | { readonly kind: 'opened'; readonly isStandIn?: true }
   | { readonly kind: 'binary'; readonly bytes: Uint8Array }
   | { readonly kind: 'closed'; readonly why: CountersignError; readonly mayLackIdentity?: boolean }
 
 /** The sealed values by their paths. */
-export type Secrets = ReadonlyMap<string, Secret>
+export type Secrets = ReadonlyMap<string, GuardedSecret>
 
 type Values = ReadonlyMap<string, Json>
 
 /** A service would take the ciphertext for its setting. */
-export function requireText(path: string, secret: Secret): void {
+export function requireText(path: string, secret: GuardedSecret): void {
   if (secret.kind === 'opened') return
   if (secret.kind === 'closed') {
     throw new Undeliverable(secret.why, { paths: [path], mayLackIdentity: secret.mayLackIdentity })

@@ -20,7 +20,7 @@ import {
 import { badInput } from '../../../base/failures.js'
 import { isObject } from '../../../base/unknown-json.js'
 import type { Json } from '../../../core/signing/index.js'
-import { isRawMap, Plain, type RawMap, type RawValue } from './raw-value.js'
+import { isRawMap, PlainValue, type RawMap, type RawValue } from './raw-value.js'
 import { joinParts, listOfPart } from './sealed-parts.js'
 import { setMember, type Spelling } from './spelling.js'
 import { Undeliverable } from './undeliverable.js'
@@ -100,7 +100,7 @@ export function withPartsJoined(values: Values, from: string): Values {
 
 /** Returns plain data with the stored types. An object puts names such as "10" first, whatever the tree's order. */
 export function jsonOf(tree: RawValue): Json {
-  if (tree instanceof Plain) return tree.value
+  if (tree instanceof PlainValue) return tree.value
   if (isRawMap(tree))
     return Object.fromEntries([...tree].map(([name, item]) => [name, jsonOf(item)]))
   return typeof tree === 'object' && tree !== null ? tree.map(jsonOf) : tree
@@ -192,11 +192,11 @@ function contentOf(
 export function laidOut(value: Json, place: LayoutPlace): RawValue {
   if (typeof value === 'string') {
     const isBare = place.mark('bare', value) !== undefined && looksLikeOtherType(value)
-    return isBare ? new Plain(value, value) : value
+    return isBare ? new PlainValue(value, value) : value
   }
   if (typeof value === 'number') {
     const isFloat = place.mark('float', value) !== undefined && looksWhole(value)
-    return new Plain(isFloat ? `${value}.0` : String(value), value)
+    return new PlainValue(isFloat ? `${value}.0` : String(value), value)
   }
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) {

@@ -223,18 +223,18 @@ const bake: Field<'bake'> = (before, after, rules) => {
     if (now === undefined) return clause(`no longer sets a bake time of ${old ?? ''}`)
     return clause(`changes are watched for ${now}${insteadOf(old)}`, growth < 0 && 'monitoring')
   })
-  const signals = (text: string, { length }: readonly Id[]): string =>
+  const metrics = (text: string, { length }: readonly Id[]): string =>
     `the metric${length === 1 ? '' : 's'} ${text}`
   const isBlind = grants && after?.watch === undefined
   const watch = names(
-    (...added) => clause(`watches ${signals(...added)}`),
+    (...added) => clause(`watches ${metrics(...added)}`),
     (...removed) =>
       isBlind
         ? clause(
-            `no longer watches ${signals(...removed)}, so no metric triggers a rollback`,
+            `no longer watches ${metrics(...removed)}, so no metric triggers a rollback`,
             'rollback',
           )
-        : clause(`no longer watches ${signals(...removed)}`, 'monitoring'),
+        : clause(`no longer watches ${metrics(...removed)}`, 'monitoring'),
   )
   return compareFields({ for: time, watch, reports, overlap }, before, after)
 }

@@ -5,9 +5,9 @@ import type { ValueSchema } from '../../../core/approval/documents/types.js'
 import { defaultsKeyword, defaultsOf } from '../../../core/approval/schemas/chart-defaults.js'
 import { cut } from '../../../core/approval/schemas/fault-text.js'
 import { draftOf, formOfKeyword, isCheckedFormat } from '../../../core/approval/schemas/keywords.js'
-import { outlineSchema, type Part } from '../../../core/approval/schemas/outline.js'
+import { outlineSchema, type OutlinePart } from '../../../core/approval/schemas/outline.js'
 
-export interface Unchecked {
+export interface UncheckedKeyword {
   /** A keyword, or `format` with its value. */
   readonly keyword: string
   /** Where it first appears, such as `schema.properties.port`. */
@@ -17,12 +17,12 @@ export interface Unchecked {
 }
 
 /** The schema must be valid. Keywords that only document, such as `description`, are left out. */
-export function uncheckedIn(root: ValueSchema): readonly Unchecked[] {
+export function uncheckedIn(root: ValueSchema): readonly UncheckedKeyword[] {
   const { parts } = outlineSchema(root)
   const holdsSchema = (value: Json): boolean =>
     isObject(value) && (parts.has(value) || Object.values<Json>(value).some(holdsSchema))
-  const found = new Map<string, Unchecked>()
-  for (const [schema, part] of parts as ReadonlyMap<JsonObject, Part>) {
+  const found = new Map<string, UncheckedKeyword>()
+  for (const [schema, part] of parts as ReadonlyMap<JsonObject, OutlinePart>) {
     for (const [name, value] of Object.entries<Json>(schema)) {
       if (name === defaultsKeyword && value === defaultsOf(root)) continue
       const why = formOfKeyword.has(name)

@@ -1,6 +1,6 @@
 /**
  * Ranks the changes that may have caused an incident. Four votes count against a change: it went live when the symptom
- * began, the alerted service depends on a service that it touches, the symptom originates in such a service, and units
+ * began, the alerted service depends on a service that it touches, the symptom originates in such a service, and replicas
  * with the change do worse than the others. A veto outweighs any votes. Votes and vetoes follow Gandalf (Li et al.,
  * NSDI 2020); proximity in time and in the call graph follows ChangeRCA (Yu et al., FSE 2024).
  *
@@ -16,11 +16,11 @@ import {
   type Alert,
   type Incident,
   type Onset,
-  type Series,
-  type Stage,
+  type BlameSeries,
+  type BlamedStage,
   type Suspect,
 } from './incident.js'
-import { localise, type Origin } from './localise.js'
+import { localise, type BlameOrigin } from './localise.js'
 
 interface Vote {
   readonly kind: 'time' | 'calls' | 'place' | 'units'
@@ -46,7 +46,7 @@ interface Blame {
   readonly lead: number
 }
 
-/** The maximum weight of each vote; they add up to one million. Evidence from the units counts most. */
+/** The maximum weight of each vote; they add up to one million. Evidence from the replicas counts most. */
 const weights: Readonly<Record<Vote['kind'], number>> = {
   time: 140_000,
   calls: 140_000,
@@ -54,7 +54,7 @@ const weights: Readonly<Record<Vote['kind'], number>> = {
   units: 430_000,
 }
 
-/** Units with a change must be unhealthy at least this many times as often as units without it. */
+/** Replicas with a change must be unhealthy at least this many times as often as replicas without it. */
 const liftMin = 1.5
 
 /** The score and lead that make a change the culprit. docs/internals/accuracy.md gives the resulting accuracy. */
@@ -69,12 +69,12 @@ export function blame(incident: Incident): Blame {
   const hops = callGraph(calls).hopsFrom(alert.service)
   const ranking = suspects
     .map((suspect) => {
-      const contrast = contrastUnits(alert, onset, suspect, series)
+      const contrast = contrastReplicas(alert, onset, suspect, series)
       const votes = [
         voteOfTime(suspect, alert, onset),
         voteOfCalls(suspect, alert, hops),
         voteOfOrigin(suspect, origins),
-        voteOfUnits(contrast, suspect, hops),
+        voteOfReplicas(contrast, suspect, hops),
       ].flatMap((vote) => (vote.ppm > 0 ? [vote] : []))
       const score = votes.reduce((sum, { ppm }) => sum + ppm, 0)
       return { id: suspect.id, score, votes, vetoes: findVetoes(suspect, onset, contrast) }
@@ -122,7 +122,7 @@ const latestFirst = 0.1
 /**
  * A change that went live between the last good sample and the first bad one gets almost the full vote. The vote decays
  * with the time for which the change was live without harm. It is halved for a stage in progress, which may not have
- * reached the affected units.
+ * reached the affected replicas.
  */
 function voteOfTime({ stages }: Suspect, alert: Alert, { lastGood, firstBad }: Onset): Vote {
   const before = stages.filter(({ at }) => at <= firstBad)
@@ -134,7 +134,7 @@ function voteOfTime({ stages }: Suspect, alert: Alert, { lastGood, firstBad }: O
       const share = (1 - latestFirst * Math.min(age, 1)) / (1 + harmless)
       return { share: isUnderWay(stage) ? share / 2 : share, stage }
     })
-    .reduce<{ share: number; stage: Stage } | undefined>(
+    .reduce<{ share: number; stage: BlamedStage } | undefined>(
       (most, one) => (most === undefined || one.share > most.share ? one : most),
       undefined,
     )
@@ -145,9 +145,10 @@ function voteOfTime({ stages }: Suspect, alert: Alert, { lastGood, firstBad }: O
   return vote('time', best.share, reason)
 }
 
-const isUnderWay = ({ done, units }: Stage): boolean => done === undefined && units !== undefined
+const isUnderWay = ({ done, units }: BlamedStage): boolean =>
+  done === undefined && units !== undefined
 
-const liveAt = (stage: Stage, { at: end }: Alert): number =>
+const liveAt = (stage: BlamedStage, { at: end }: Alert): number =>
   stage.done ?? (isUnderWay(stage) ? (stage.at + end) / 2 : stage.at)
 
 function voteOfCalls(
@@ -159,7 +160,7 @@ function voteOfCalls(
   return vote('calls', 2 / (2 + far), callsAway(service, far))
 }
 
-function voteOfOrigin({ services }: Suspect, origins: readonly Origin[]): Vote {
+function voteOfOrigin({ services }: Suspect, origins: readonly BlameOrigin[]): Vote {
   const own = origins.filter(({ service }) => services.includes(service))
   const share = own.reduce((sum, place) => sum + place.share, 0)
   const reason = `${percent(share)} of the symptom begins in ${own.map(({ service }) => service).join(' and ')}`
@@ -167,36 +168,36 @@ function voteOfOrigin({ services }: Suspect, origins: readonly Origin[]): Vote {
   return vote('place', share > 0 ? (1 + share) / 2 : 0, reason)
 }
 
-function voteOfUnits(
+function voteOfReplicas(
   { having = 0, lacking, silent }: Contrast,
   { services }: Suspect,
   hops: ReadonlyMap<string, number>,
 ): Vote {
   if (!services.some((service) => hops.has(service))) return vote('units', 0, '')
-  // Without a control group, unhealthy units show only that their service is unhealthy.
+  // Without a control group, unhealthy replicas show only that their service is unhealthy.
   if (lacking === undefined) return vote('units', 0, '')
   const unheard = silent === 0 ? '' : ` (${silent} stopped reporting)`
   const reason = `${percent(having)} of the replicas with it are unhealthy${unheard}, and ${percent(lacking)} of the others`
   return vote('units', Math.max(having - lacking, 0), reason)
 }
 
-/** The shares of samples with the symptom (0 to 1) in units with and without the change. Undefined without samples. */
+/** The shares of samples with the symptom (0 to 1) in replicas with and without the change. Undefined without samples. */
 interface Contrast {
   readonly having: number | undefined
   readonly lacking: number | undefined
-  /** The number of units that got the change and have not reported since. */
+  /** The number of replicas that got the change and have not reported since. */
   readonly silent: number
 }
 
 /**
- * Compares units with and without a change over the same minutes, each against the baseline (a difference in
+ * Compares replicas with and without a change over the same minutes, each against the baseline (a difference in
  * differences). A problem that affects both groups alike is not caused by the change.
  */
-function contrastUnits(
+function contrastReplicas(
   alert: Alert,
   { lastGood, firstBad }: Onset,
   { services, stages }: Suspect,
-  series: readonly Series[],
+  series: readonly BlameSeries[],
 ): Contrast {
   const own = series.filter(({ service, unit }) => unit !== undefined && services.includes(service))
   const joinedAt = timesOfJoining(stages)
@@ -229,7 +230,7 @@ function contrastUnits(
       }
     }
   }
-  const silent = silentUnits(stages, own)
+  const silent = silentReplicas(stages, own)
   return {
     having: mean([...having, ...silent]),
     lacking: mean(lacking),
@@ -237,21 +238,21 @@ function contrastUnits(
   }
 }
 
-/** Returns a function that gives the time at which a unit got the change, or infinity if it has not. */
-function timesOfJoining(stages: readonly Stage[]): (unit: string | undefined) => number {
+/** Returns a function that gives the time at which a replica got the change, or infinity if it has not. */
+function timesOfJoining(stages: readonly BlamedStage[]): (replica: string | undefined) => number {
   const never = Number.POSITIVE_INFINITY
   const everyone = stages.find(({ units }) => units === undefined)?.at ?? never
   const joined = new Map<string, number>()
   for (const { at, units = [] } of stages) {
-    for (const unit of units) if (!joined.has(unit)) joined.set(unit, at)
+    for (const replica of units) if (!joined.has(replica)) joined.set(replica, at)
   }
-  return (unit = '') => Math.min(joined.get(unit) ?? never, everyone)
+  return (replica = '') => Math.min(joined.get(replica) ?? never, everyone)
 }
 
-/** Returns the sample nearest to `moment`, if it is in the same interval. Units are not sampled simultaneously. */
+/** Returns the sample nearest to `moment`, if it is in the same interval. Replicas are not sampled simultaneously. */
 function valueAround(
   moment: number,
-  samples: Series['samples'],
+  samples: BlameSeries['samples'],
   interval: number,
 ): number | undefined {
   const distance = ({ at }: { readonly at: number }): number => Math.abs(at - moment)
@@ -260,11 +261,14 @@ function valueAround(
 }
 
 /**
- * Finds units that got the change and have sent no signal since, while other units kept reporting. Returns a confidence
+ * Finds replicas that got the change and have sent no signal since, while other replicas kept reporting. Returns a confidence
  * for each that it is unhealthy: 1/2 after one missed sample, which may be chance, and 3/4 after three.
  */
-function silentUnits(stages: readonly Stage[], series: readonly Series[]): readonly number[] {
-  const samplesSince = (time: number, isMeant: (unit: string) => boolean): number =>
+function silentReplicas(
+  stages: readonly BlamedStage[],
+  series: readonly BlameSeries[],
+): readonly number[] {
+  const samplesSince = (time: number, isMeant: (replica: string) => boolean): number =>
     series
       .filter(({ unit = '' }) => isMeant(unit))
       .reduce(
@@ -272,10 +276,11 @@ function silentUnits(stages: readonly Stage[], series: readonly Series[]): reado
         0,
       )
   return stages.flatMap(({ at, done, units = [] }) => {
-    const missed = done === undefined ? 0 : samplesSince(done, (unit) => !units.includes(unit))
+    const missed =
+      done === undefined ? 0 : samplesSince(done, (replica) => !units.includes(replica))
     if (missed === 0) return []
     return units
-      .filter((unit) => samplesSince(at, (one) => one === unit) === 0)
+      .filter((replica) => samplesSince(at, (one) => one === replica) === 0)
       .map(() => missed / (missed + 1))
   })
 }

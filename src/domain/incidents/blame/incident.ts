@@ -13,8 +13,8 @@ export interface Measurement extends Sample {
   readonly requests?: number
 }
 
-/** The samples of one signal of a service: overall, as one caller sees it, or for one unit. */
-export interface Series {
+/** The samples of one signal of a service: overall, as one caller sees it, or for one replica. */
+export interface BlameSeries {
   readonly service: string
   readonly signal: string
   readonly caller?: string
@@ -24,16 +24,16 @@ export interface Series {
   readonly samples: readonly Measurement[]
 }
 
-export interface Call {
+export interface BlamedCall {
   readonly caller: string
   readonly callee: string
 }
 
-export interface Stage {
+export interface BlamedStage {
   readonly at: number
-  /** The time by which all units of the stage had the change. Absent if the stage is in progress or was instant. */
+  /** The time by which all replicas of the stage had the change. Absent if the stage is in progress or was instant. */
   readonly done?: number
-  /** The units that get the change in this stage. If absent, all units get it at once. */
+  /** The replicas that get the change in this stage. If absent, all replicas get it at once. */
   readonly units?: readonly string[]
 }
 
@@ -43,14 +43,14 @@ export interface Suspect {
   /** The services that run or read what was changed. */
   readonly services: readonly string[]
   /** Oldest first. */
-  readonly stages: readonly Stage[]
+  readonly stages: readonly BlamedStage[]
 }
 
 export interface Incident {
   readonly alert: Alert
   readonly suspects: readonly Suspect[]
-  readonly calls: readonly Call[]
-  readonly series: readonly Series[]
+  readonly calls: readonly BlamedCall[]
+  readonly series: readonly BlameSeries[]
 }
 
 export function untilAlert({ alert, suspects, calls, series }: Incident): Incident {
@@ -69,7 +69,7 @@ export function untilAlert({ alert, suspects, calls, series }: Incident): Incide
   }
 }
 
-const underWay = ({ at, units = [] }: Stage): Stage => ({ at, units })
+const underWay = ({ at, units = [] }: BlamedStage): BlamedStage => ({ at, units })
 
 /** The samples that bracket the start of a symptom. */
 export interface Onset {
@@ -85,15 +85,15 @@ const usualInterval = 60_000
 /** Returns the alerted service's series of the signal or, if it has none, those of its calls to other services. */
 export function symptomSeries(
   { service, signal }: Alert,
-  series: readonly Series[],
-): readonly Series[] {
+  series: readonly BlameSeries[],
+): readonly BlameSeries[] {
   const whole = series.filter((one) => one.unit === undefined && one.signal === signal)
   const own = whole.filter((one) => one.service === service)
   return own.length > 0 ? own : whole.filter(({ caller }) => caller === service)
 }
 
 /** Finds the onset by walking back from the alert for as long as the signal was worse than usual. */
-export function findOnset(alert: Alert, series: readonly Series[]): Onset {
+export function findOnset(alert: Alert, series: readonly BlameSeries[]): Onset {
   const isBad = new Map<number, boolean>()
   for (const { samples } of symptomSeries(alert, series)) {
     // The baseline uses only the older half, so that a long incident does not distort it.
@@ -124,7 +124,7 @@ export interface CallGraph {
   readonly hopsFrom: (service: string) => ReadonlyMap<string, number>
 }
 
-export function callGraph(calls: readonly Call[]): CallGraph {
+export function callGraph(calls: readonly BlamedCall[]): CallGraph {
   const callees = new Map<string, Set<string>>()
   for (const { caller, callee } of calls) {
     const known = callees.get(caller)

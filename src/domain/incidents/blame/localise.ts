@@ -7,14 +7,14 @@ import {
   callGraph,
   symptomSeries,
   type Alert,
-  type Call,
+  type BlamedCall,
   type CallGraph,
   type Measurement,
-  type Series,
+  type BlameSeries,
 } from './incident.js'
 import { isUnusual, sumOf, usualRange, worsening } from '../statistics.js'
 
-export interface Origin {
+export interface BlameOrigin {
   readonly service: string
   /** The part of the symptom that originates in this service. The shares add up to 1. */
   readonly share: number
@@ -48,9 +48,9 @@ const ordinary: Rarity = { alerted: 0.2, others: 0.02 }
 export function localise(
   alert: Alert,
   since: number,
-  calls: readonly Call[],
-  series: readonly Series[],
-): readonly Origin[] {
+  calls: readonly BlamedCall[],
+  series: readonly BlameSeries[],
+): readonly BlameOrigin[] {
   const graph = callGraph(calls)
   const origins = originsOf(alert, graph, measure(alert, { since, rarity: rare }, series))
   if (origins.length > 0) return sharesOf(origins)
@@ -75,7 +75,7 @@ function originsOf(alert: Alert, graph: CallGraph, measured: Excesses): readonly
   return own.filter(({ rest }) => rest > 0)
 }
 
-function sharesOf(origins: readonly Unexplained[]): readonly Origin[] {
+function sharesOf(origins: readonly Unexplained[]): readonly BlameOrigin[] {
   const all = sumOf(origins.map(({ rest }) => rest))
   return origins
     .map(({ service, rest }) => ({ service, share: rest / all }))
@@ -87,7 +87,7 @@ interface Window {
   readonly rarity: Rarity
 }
 
-function measure(alert: Alert, window: Window, series: readonly Series[]): Excesses {
+function measure(alert: Alert, window: Window, series: readonly BlameSeries[]): Excesses {
   const { since } = window
   const ends = (symptomSeries(alert, series)[0]?.samples ?? [])
     .map(({ at }) => at)
@@ -110,7 +110,7 @@ function measure(alert: Alert, window: Window, series: readonly Series[]): Exces
 }
 
 function excessOf(
-  { service, samples }: Series,
+  { service, samples }: BlameSeries,
   { at: end, service: alerted, direction }: Alert,
   { since, rarity }: Window,
   ends: readonly number[],

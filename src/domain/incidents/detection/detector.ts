@@ -7,7 +7,7 @@ import {
   AlarmTrigger,
   type AlarmSettings,
   type AlarmState,
-  type Verdict,
+  type DetectorVerdict,
   type Classification,
 } from './verdict.js'
 import {
@@ -19,7 +19,7 @@ import {
   type ByAspect,
   type SampleWindowState,
 } from './aspects.js'
-import { AspectHistory, type Comparison, type AspectHistoryState } from './experience.js'
+import { AspectHistory, type ExperienceComparison, type AspectHistoryState } from './experience.js'
 
 export interface DetectorSettings extends AlarmSettings {
   readonly direction: Direction
@@ -83,7 +83,7 @@ export class Detector {
     return this.#experience.value.begins
   }
 
-  next({ at, value }: Sample): Verdict {
+  next({ at, value }: Sample): DetectorVerdict {
     const why = Number.isFinite(value) ? this.#compare(value) : this.#miss()
     const suspicious =
       why.kind === 'missing'
@@ -108,34 +108,34 @@ export class Detector {
   }
 
   #compare(value: number): Classification {
-    const unit = this.#deviation.mean
+    const replica = this.#deviation.mean
     const level = this.#latest.level
     if (level !== undefined) this.#deviation.learn(Math.abs(value - level))
     const measured = this.#latest.next(value)
-    let clearest: (Comparison & { readonly aspect: Aspect }) | undefined
+    let clearest: (ExperienceComparison & { readonly aspect: Aspect }) | undefined
     for (const aspect of aspects) {
       const seen = measured[aspect]
       if (seen === undefined) continue
       const comparison = this.#experience[aspect].next(seen)
-      if (comparison.onceIn === 1 || !this.#matters(aspect, comparison, unit)) continue
+      if (comparison.onceIn === 1 || !this.#matters(aspect, comparison, replica)) continue
       if (clearest === undefined || this.#isClearer(comparison, clearest))
         clearest = { aspect, ...comparison }
     }
     if (clearest === undefined) return { kind: 'usual' }
-    const deviations = unit === 0 ? null : (clearest.seen - clearest.nearest) / unit
+    const deviations = replica === 0 ? null : (clearest.seen - clearest.nearest) / replica
     return { kind: 'unlike', ...clearest, deviations }
   }
 
   /** Prefers the rarer aspect or, if both are suspicious, the larger distance, which people can see in a chart. */
-  #isClearer(one: Comparison, other: Comparison): boolean {
+  #isClearer(one: ExperienceComparison, other: ExperienceComparison): boolean {
     const areSuspicious = Math.min(one.onceIn, other.onceIn) >= this.#settings.onceIn
     if (!areSuspicious) return one.onceIn > other.onceIn
     return Math.abs(one.seen - one.nearest) > Math.abs(other.seen - other.nearest)
   }
 
-  #matters(aspect: Aspect, { seen, nearest }: Comparison, unit: number): boolean {
+  #matters(aspect: Aspect, { seen, nearest }: ExperienceComparison, replica: number): boolean {
     const distance = seen - nearest
-    if (Math.abs(distance) < deviationsMin * unit) return false
+    if (Math.abs(distance) < deviationsMin * replica) return false
     const { direction } = this.#settings
     if (direction === 'either') return true
     // The `unrest` aspect measures jitter, which has no direction.
@@ -170,7 +170,7 @@ export class ThresholdDetector {
     this.#alarm = new AlarmTrigger({ persistence: threshold, refractory }, state)
   }
 
-  next({ at, value }: Sample): Verdict {
+  next({ at, value }: Sample): DetectorVerdict {
     const { threshold, direction, missingIsBad } = this.#settings
     if (!Number.isFinite(value)) {
       return { at, why: { kind: 'missing' }, ...this.#alarm.next(at, missingIsBad) }

@@ -8,7 +8,7 @@ export interface AspectHistoryState {
   readonly seen: number
 }
 
-export interface Comparison {
+export interface ExperienceComparison {
   readonly seen: number
   /** The nearest known value. */
   readonly nearest: number
@@ -41,7 +41,7 @@ export class AspectHistory {
     return !this.#rarity.known
   }
 
-  next(seen: number): Comparison {
+  next(seen: number): ExperienceComparison {
     const nearest = this.#known.nearestTo(seen) ?? seen
     const distance = Math.abs(seen - nearest)
     const onceIn = this.#rarity.onceIn(distance)

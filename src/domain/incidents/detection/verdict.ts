@@ -16,7 +16,7 @@ export type Classification =
       readonly onceIn: number
     }
 
-export interface Verdict extends Alarm {
+export interface DetectorVerdict extends Alarm {
   readonly at: number
   readonly why: Classification
 }
@@ -30,7 +30,7 @@ const subjects: Readonly<Record<Aspect, string>> = {
 }
 
 /** Explains a verdict to the person on call: "the value is 98.2 ms, the closest seen before is 61.4 ms ..." */
-export function explain({ why, suspicious }: Verdict, unit = ''): string {
+export function explain({ why, suspicious }: DetectorVerdict, unit = ''): string {
   const shown = (value: number): string =>
     `${Number(value.toPrecision(3))}${unit === '' ? '' : ` ${unit}`}`
   const lasting = `; ${suspicious === 1 ? '1 recent sample is' : `${suspicious} recent samples are`} bad`

@@ -1,5 +1,5 @@
 /** The cause and the times of an incident in words, the same for the terminal, the page and MCP. */
-import { unitReportsTrigger } from '../../../core/approval/index.js'
+import { replicaReportsTrigger } from '../../../core/approval/index.js'
 import { shortId } from '../../../base/short-id.js'
 import { lengthText } from '../../../base/time-text.js'
 import { endingText, rollbackHarmText } from '../index.js'
@@ -7,7 +7,7 @@ import type { IncidentSummary } from '../../queries/index.js'
 import { escapeLine } from '../../wording/index.js'
 
 export function triggerText(trigger: string): string {
-  return trigger === unitReportsTrigger ? 'replica reports' : escapeLine(trigger)
+  return trigger === replicaReportsTrigger ? 'replica reports' : escapeLine(trigger)
 }
 
 /**
@@ -24,7 +24,7 @@ export function tookText(ms: number | undefined): string {
   return measuredText(ms) ?? '-'
 }
 
-/** Returns undefined if no units report on the rollback. The nodes measure this time by their own clocks. */
+/** Returns undefined if no replicas report on the rollback. The nodes measure this time by their own clocks. */
 export function recoveryTimeText({
   awaitsRecovery,
   timeToRecoverMs,

@@ -1,7 +1,7 @@
 /** Compares a workload, a pod or a ConfigMap with its object in a release, without what the cluster adds to it. */
 import { templateAround } from '../images.js'
 import { isObject, listOf, membersOf, textOf } from '../../../base/unknown-json.js'
-import { firstDifference, firstOf, imageIdOf, nameOf, own } from './first-difference.js'
+import { firstDifference, firstOf, imageIdOf, itemName, own } from './first-difference.js'
 import { isNamedIn, type Injected } from './injected.js'
 
 type Members = Readonly<Record<string, unknown>>
@@ -147,7 +147,7 @@ function isOverfull(object: Members): boolean {
 /** Resolves the old name of `serviceAccountName`. The StatefulSet controller reorders volumes, which changes nothing. */
 function settled({ serviceAccount, serviceAccountName, volumes, ...spec }: Members): Members {
   const sorted = listOf(volumes)
-    .map((volume) => ({ name: nameOf(volume), volume }))
+    .map((volume) => ({ name: itemName(volume), volume }))
     .sort((one, other) => Number(one.name > other.name) - Number(one.name < other.name))
   return {
     ...spec,
@@ -170,10 +170,10 @@ function podSpecs(
   const isNumbered = isIndexed || owner.kind === 'StatefulSet.apps'
   const free = isNumbered ? [...placement, 'hostname', 'subdomain'] : placement
   const expected = without(released.spec, free)
-  const podName = nameOf(own(pod.object, 'metadata'))
+  const podName = itemName(own(pod.object, 'metadata'))
   const claimed = claimsOf(owner).map(claimName)
   const volumes = [
-    ...listOf(expected['volumes']).filter((volume) => !claimed.includes(nameOf(volume))),
+    ...listOf(expected['volumes']).filter((volume) => !claimed.includes(itemName(volume))),
     ...claimed.map((name) => ({
       name,
       persistentVolumeClaim: { claimName: `${name}-${podName}` },
@@ -181,17 +181,17 @@ function podSpecs(
   ]
   const hasToken = expected['automountServiceAccountToken'] !== false
   const token = hasToken ? listOf(given['volumes']).find(isTokenVolume) : undefined
-  const tokenMount = { name: nameOf(token), mountPath: tokenPath, readOnly: true }
+  const tokenMount = { name: itemName(token), mountPath: tokenPath, readOnly: true }
   const isAddedMount = (mount: unknown): boolean =>
-    isNamedIn(injected.volumes, nameOf(mount)) ||
+    isNamedIn(injected.volumes, itemName(mount)) ||
     (token !== undefined && firstDifference(tokenMount, mount, 'volumeMounts') === null)
   const isAddedVariable = (variable: unknown): boolean =>
-    isNamedIn(injected.env, nameOf(variable)) ||
-    (isIndexed && nameOf(variable) === 'JOB_COMPLETION_INDEX')
+    isNamedIn(injected.env, itemName(variable)) ||
+    (isIndexed && itemName(variable) === 'JOB_COMPLETION_INDEX')
 
   const containers = (list: string): unknown => {
     const ones = listOf(expected[list])
-    const isAdded = (one: unknown): boolean => isNamedIn(injected.containers, nameOf(one))
+    const isAdded = (one: unknown): boolean => isNamedIn(injected.containers, itemName(one))
     const others = withoutAdded(given[list], ones, isAdded)
     if (!Array.isArray(others)) return others
     return listOf(others).map((other, at) => {
@@ -205,7 +205,7 @@ function podSpecs(
     })
   }
   const isAddedVolume = (volume: unknown): boolean =>
-    volume === token || isNamedIn(injected.volumes, nameOf(volume))
+    volume === token || isNamedIn(injected.volumes, itemName(volume))
   const inPod = (list: string): unknown =>
     listOf(expected[list]).map((container) => asInPod(membersOf(container), released))
   return [
@@ -232,7 +232,7 @@ function asInPod(container: Members, { spec, metadata }: Template): Members {
     ...membersOf(port),
     hostPort: own(port, 'containerPort'),
   })
-  const annotation = `container.apparmor.security.beta.kubernetes.io/${nameOf(container)}`
+  const annotation = `container.apparmor.security.beta.kubernetes.io/${itemName(container)}`
   const profile = textOf(own(own(metadata, 'annotations'), annotation))
   const appArmorProfile = profile.startsWith('localhost/')
     ? { type: 'Localhost', localhostProfile: profile.slice('localhost/'.length) }
@@ -260,7 +260,7 @@ const tokenSources = [
 
 /** The name alone proves nothing, because anybody can give it to another volume. */
 function isTokenVolume(volume: unknown): boolean {
-  const name = nameOf(volume)
+  const name = itemName(volume)
   const token = { name, projected: { sources: tokenSources } }
   return name.startsWith('kube-api-access-') && firstDifference(token, volume, 'volumes') === null
 }
@@ -272,8 +272,8 @@ function withoutAdded(
   isAdded: (item: unknown) => boolean,
 ): unknown {
   if (!Array.isArray(given)) return given
-  const names = new Set(listOf(released).map(nameOf))
-  return listOf(given).filter((item) => names.has(nameOf(item)) || !isAdded(item))
+  const names = new Set(listOf(released).map(itemName))
+  return listOf(given).filter((item) => names.has(itemName(item)) || !isAdded(item))
 }
 
 function claimsOf({ kind, object }: Workload): readonly unknown[] {
@@ -281,7 +281,7 @@ function claimsOf({ kind, object }: Workload): readonly unknown[] {
 }
 
 function claimName(claim: unknown): string {
-  return nameOf(own(claim, 'metadata'))
+  return itemName(own(claim, 'metadata'))
 }
 
 function without(object: unknown, names: readonly string[]): Members {

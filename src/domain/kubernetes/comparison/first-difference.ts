@@ -81,10 +81,10 @@ function inLists(released: readonly unknown[], given: readonly unknown[], place:
   const inner = { ...place, depth: place.depth + 1 }
   for (let at = 0; at < Math.max(released.length, given.length); at++) {
     const [one, other] = [released[at], given[at]]
-    const isOdd = one === undefined || other === undefined || nameOf(one) !== nameOf(other)
+    const isOdd = one === undefined || other === undefined || itemName(one) !== itemName(other)
     const found = isOdd ? '' : differenceAt(one, other, inner)
     if (found === null) continue
-    const name = nameOf(given.length < released.length ? one : other)
+    const name = itemName(given.length < released.length ? one : other)
     return `[${name === '' ? at : name}]${found}`
   }
   return null
@@ -104,7 +104,7 @@ export function imageIdOf(image: string): string {
   return image.slice(Math.max(0, image.lastIndexOf('@')))
 }
 
-export function nameOf(item: unknown): string {
+export function itemName(item: unknown): string {
   return textOf(membersOf(item)['name'])
 }
 

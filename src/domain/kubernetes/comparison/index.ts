@@ -9,5 +9,5 @@ export {
   workloadDifference,
   type Workload,
 } from './compare-objects.js'
-export { firstOf, nameOf, own } from './first-difference.js'
+export { firstOf, itemName, own } from './first-difference.js'
 export { isNamedIn, type Injected } from './injected.js'

@@ -48,7 +48,7 @@ export const isOpenBelow = (restrictions: readonly Restriction[], prefix: string
  * `open` and `hidden` hold for all below a name too. Below a `mixed` name, each is decided by itself. `shared` is
  * a mixed name that also holds a restricted value, to which any name without a value of its own belongs.
  */
-type Verdict = 'open' | 'hidden' | 'mixed' | 'shared'
+type NameVisibility = 'open' | 'hidden' | 'mixed' | 'shared'
 
 /** The most values that are searched for an open one. The name of a larger folder is decided by its own path. */
 const scannedMax = 1000
@@ -75,7 +75,7 @@ export class OpenNames {
   readonly #layoutPath: Path
   /** Without the final slash. */
   readonly #folder: string
-  readonly #verdicts = new Map<Path, Verdict>()
+  readonly #verdicts = new Map<Path, NameVisibility>()
   /** The open values that have no other value below them, each as text once it is needed. */
   readonly #openValues = new Map<Path, string | undefined>()
 
@@ -189,13 +189,13 @@ export class OpenNames {
     return text.includes(`${JSON.stringify(name)}:`)
   }
 
-  #verdictAt(path: Path, above: Verdict): Verdict {
+  #verdictAt(path: Path, above: NameVisibility): NameVisibility {
     const verdict = this.#verdicts.get(path) ?? this.#decide(path, above)
     this.#verdicts.set(path, verdict)
     return verdict
   }
 
-  #decide(path: Path, above: Verdict): Verdict {
+  #decide(path: Path, above: NameVisibility): NameVisibility {
     const restrictions = this.#restrictions
     if (above === 'mixed' && isOpenBelow(restrictions, path)) return 'open'
     if (this.#isAllRestricted(path)) return 'hidden'

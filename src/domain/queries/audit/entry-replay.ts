@@ -38,11 +38,11 @@ export type Replayed =
   /** The machine produced the same leaf, or the entry has more leaves to come. */
   | { readonly kind: 'fits' }
   /** The machine produced something else: the log breaks its rules here. Nothing after it can be checked. */
-  | ({ readonly kind: 'differs' } & Difference)
+  | ({ readonly kind: 'differs' } & ReplayDifference)
   /** A detached part that the leaf names is not available. Nothing after it can be checked. */
-  | Unchecked
+  | UncheckedEntry
 
-export interface Unchecked {
+export interface UncheckedEntry {
   readonly kind: 'unchecked'
   readonly index: number
   readonly why: string
@@ -182,7 +182,7 @@ export interface ReadLeaf {
   readonly fields: LeafFields
 }
 
-export interface Difference {
+export interface ReplayDifference {
   /** The index of the leaf that breaks the rules. */
   readonly index: number
   /** The reason, as a clause to embed in a sentence. */
@@ -196,7 +196,7 @@ export interface Difference {
 export function differenceIn(
   logged: readonly ReadLeaf[],
   made: readonly Leaf[],
-): Difference | null {
+): ReplayDifference | null {
   const isAllSame =
     logged.length === made.length &&
     logged.every(({ bytes }, at) => isSameBytes(bytes, made[at]?.bytes))
@@ -215,7 +215,7 @@ export function differenceIn(
 function otherEvent(
   logged: readonly ReadLeaf[],
   replayed: readonly LeafFields[],
-): Difference | null {
+): ReplayDifference | null {
   for (const [at, { index, fields }] of logged.entries()) {
     const made = replayed[at]
     if (made?.type === fields.type && made.subj === fields.subj) continue
@@ -248,7 +248,10 @@ const words: Partial<Record<keyof LeafFields, string>> = {
   body: 'its body',
 }
 
-function otherLeaf({ index, bytes, fields }: ReadLeaf, made: Leaf | undefined): Difference | null {
+function otherLeaf(
+  { index, bytes, fields }: ReadLeaf,
+  made: Leaf | undefined,
+): ReplayDifference | null {
   if (made === undefined || isSameBytes(bytes, made.bytes)) return null
   const replayed = fieldsOf(made.bytes)
   const name = order.find((each) => text(fields[each]) !== text(replayed[each])) ?? 'v'

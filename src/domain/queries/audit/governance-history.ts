@@ -22,20 +22,20 @@ import type { State } from '../../../core/state-machine/state/state.js'
 import { positionOf } from '../../../core/state-machine/readers/rewrites.js'
 
 /** The key of an activation row. Keys sort in log order. Empty for genesis. */
-export type Position = string
+export type HistoryPosition = string
 
 /** The lifetime of a group member or a policy rule, from the write that added it to the one that removed it. */
-export interface Span {
-  readonly from: Position
-  to: Position | null
+export interface HistorySpan {
+  readonly from: HistoryPosition
+  to: HistoryPosition | null
   readonly rule: Rule | null
 }
 
 interface PathHistory {
   modRevision: Revision
-  readonly writes: Position[]
+  readonly writes: HistoryPosition[]
   /** Spans by member or by rule text, oldest first. */
-  readonly spans: Map<string, Span[]>
+  readonly spans: Map<string, HistorySpan[]>
 }
 
 const policiesPrefix = '/sys/policies/'
@@ -61,18 +61,18 @@ export class GovernanceHistory {
   }
 
   /** Returns the position of the last write to the path before `at`. */
-  latest(path: Path, at: Position): Position {
+  latest(path: Path, at: HistoryPosition): HistoryPosition {
     return this.#of(path).writes.findLast((position) => position < at) ?? ''
   }
 
   /** Returns the position at which the person's membership as of `at` began. Empty for genesis or a non-member. */
-  joined(group: Id, person: Id, at: Position): Position {
+  joined(group: Id, person: Id, at: HistoryPosition): HistoryPosition {
     const spans = this.#of(`/sys/groups/${group}`).spans.get(person)
     return spans?.find((span) => span.from < at && !hasEnded(span, at))?.from ?? ''
   }
 
   /** Returns every rule that the policy had at some point before `at`. */
-  rules(policy: Id, at: Position): readonly Span[] {
+  rules(policy: Id, at: HistoryPosition): readonly HistorySpan[] {
     const { spans } = this.#of(`${policiesPrefix}${policy}`)
     return [...spans.values()].flat().filter(({ from }) => from < at)
   }
@@ -91,11 +91,14 @@ export class GovernanceHistory {
   }
 }
 
-export function hasEnded(span: Span, at: Position): span is Span & { readonly to: Position } {
+export function hasEnded(
+  span: HistorySpan,
+  at: HistoryPosition,
+): span is HistorySpan & { readonly to: HistoryPosition } {
   return span.to !== null && span.to < at
 }
 
-function addWrite(history: PathHistory, row: WriteRow, position: Position): void {
+function addWrite(history: PathHistory, row: WriteRow, position: HistoryPosition): void {
   history.modRevision = row.modRevision
   history.writes.push(position)
   const items = itemsOf(row)

@@ -43,7 +43,7 @@ import {
 } from '../../../core/state-machine/state/records.js'
 import { valueIn } from '../../../core/state-machine/state/config-tree.js'
 import type { State } from '../../../core/state-machine/state/state.js'
-import { GovernanceHistory, hasEnded, type Position } from './governance-history.js'
+import { GovernanceHistory, hasEnded, type HistoryPosition } from './governance-history.js'
 import { riskOf, signedBy } from './signed-messages.js'
 import { aside } from '../../../base/pacing.js'
 import { mapInSteps } from '../../../base/steps.js'
@@ -53,12 +53,12 @@ import { signerBefore } from '../../../core/state-machine/readers/rewrites.js'
 interface Link {
   readonly steps: readonly LineageStep[]
   /** The steps that a verifier must apply before these. */
-  readonly needs: readonly Position[]
+  readonly needs: readonly HistoryPosition[]
 }
 
 /** A value with the activation that approved it, and its digest if it is detached. */
 interface OpenedWrite {
-  readonly position: Position
+  readonly position: HistoryPosition
   readonly digest: Hex32 | null
 }
 
@@ -82,7 +82,7 @@ export function lineageOf(state: State, change: ChangeRow): Lineage | null {
 class LineageFinder {
   readonly #state: State
   readonly #history: GovernanceHistory
-  readonly #links = new Map<Position, Link>()
+  readonly #links = new Map<HistoryPosition, Link>()
 
   constructor(state: State) {
     this.#state = state
@@ -105,7 +105,7 @@ class LineageFinder {
     )
     const opened = groupedBy(flagSteps, ({ position }) => position)
     for (const position of opened.keys()) needs.add(position)
-    const steps: (readonly [Position, LineageStep])[] = []
+    const steps: (readonly [HistoryPosition, LineageStep])[] = []
     // Iterating a Set also visits the items added during the loop.
     for (const position of needs) {
       if (position === '' || position === own) continue
@@ -133,7 +133,7 @@ class LineageFinder {
   }
 
   /** Returns the writes whose values a verifier compares, if this activation is a step of a flag: its own, and its base. */
-  #flagStepAt(position: Position): readonly OpenedWrite[] {
+  #flagStepAt(position: HistoryPosition): readonly OpenedWrite[] {
     const { activations, changes, writes } = this.#state
     const { changeId = '', index = 0, standing } = activations.get(position) ?? {}
     const { stepBase, paths: [path = ''] = [] } =
@@ -147,14 +147,14 @@ class LineageFinder {
     })
   }
 
-  #partsAt(position: Position, opened: readonly OpenedWrite[]): readonly Uint8Array[] {
+  #partsAt(position: HistoryPosition, opened: readonly OpenedWrite[]): readonly Uint8Array[] {
     const digests = new Set(opened.flatMap(({ digest }) => digest ?? []))
     if (digests.size === 0) return []
     const { detached } = this.#revisionOf(this.#activationAt(position))
     return detached.filter((part) => digests.has(detachedDigest(part)))
   }
 
-  #linkAt(position: Position): Link {
+  #linkAt(position: HistoryPosition): Link {
     let link = this.#links.get(position)
     if (link === undefined) {
       const activation = this.#activationAt(position)
@@ -215,7 +215,7 @@ class LineageFinder {
     return { steps, needs }
   }
 
-  #changeNeeds(position: Position): readonly Position[] {
+  #changeNeeds(position: HistoryPosition): readonly HistoryPosition[] {
     const activation = this.#activationAt(position)
     const body = decodeStoredRevision(this.#revisionOf(activation))
     const governing = body.base.filter(({ path }) => isGoverning(path))
@@ -234,7 +234,11 @@ class LineageFinder {
   }
 
   /** Returns the standing approval of a use, and the steps by which it names the author and still has its quorum. */
-  #standingNeeds(use: Activation, at: Position, body: ProposeBody): readonly Position[] {
+  #standingNeeds(
+    use: Activation,
+    at: HistoryPosition,
+    body: ProposeBody,
+  ): readonly HistoryPosition[] {
     if (use.standing === undefined) return []
     const position = this.#state.changes.get(use.standing)?.activation ?? ''
     const approval = this.#activationAt(position)
@@ -249,7 +253,7 @@ class LineageFinder {
     ]
   }
 
-  #sponsorAt(person: Id, at: Position): Id | undefined {
+  #sponsorAt(person: Id, at: HistoryPosition): Id | undefined {
     const { activations, writes } = this.#state
     const path = `/sys/people/${person}`
     const { index = genesisRevision } = activations.get(this.#history.latest(path, at)) ?? {}
@@ -261,9 +265,9 @@ class LineageFinder {
   #quorumNeeds(
     change: Pick<Activation, 'changeId' | 'revision'>,
     counted: readonly CountedApproval[],
-    at: Position,
+    at: HistoryPosition,
     body: ProposeBody = decodeStoredRevision(this.#revisionOf(change)),
-  ): readonly Position[] {
+  ): readonly HistoryPosition[] {
     const authors = body.sponsor === undefined ? [body.person] : [body.person, body.sponsor]
     const approvers = counted.map(({ person }) => person)
     const keys = [body.keyId, ...counted.map(({ keyId }) => keyId)]
@@ -285,9 +289,9 @@ class LineageFinder {
   /** Policies that no longer match are included too, because an older version of one might match. */
   #rulesAt(
     { kind, ops, origin }: ProposeBody,
-    at: Position,
+    at: HistoryPosition,
     { reached = [] }: Pick<Lineage, 'reached'>,
-  ): { readonly rules: readonly EffectiveRule[]; readonly needs: readonly Position[] } {
+  ): { readonly rules: readonly EffectiveRule[]; readonly needs: readonly HistoryPosition[] } {
     const paths = ops.map(({ path }) => path)
     const scope = { kind, paths, effect: new Effect(paths) }
     const matched = new Map<Id, readonly EffectiveRule[]>()
@@ -309,7 +313,7 @@ class LineageFinder {
   }
 
   /** Returns the position since which the group has contained those of `people` who are members at `at`. */
-  #joined(group: Id, people: readonly Id[], at: Position): Position {
+  #joined(group: Id, people: readonly Id[], at: HistoryPosition): HistoryPosition {
     return lastOf(people.map((person) => this.#history.joined(group, person, at)))
   }
 
@@ -348,13 +352,13 @@ class LineageFinder {
   }
 
   /** Reports whether a verifier lets this change be skipped only after its rollback. Others may end by themselves. */
-  #needsRollbackStep(position: Position): boolean {
+  #needsRollbackStep(position: HistoryPosition): boolean {
     const { changeId, grant, stages } = this.#activationAt(position)
     const { end, review } = this.#state.changes.get(changeId) ?? {}
     return grant?.plan === 'inverse' && (stages ?? end ?? review) === undefined
   }
 
-  #saltOf(position: Position, digest: Hex32 | null): readonly (readonly [Hex32, string])[] {
+  #saltOf(position: HistoryPosition, digest: Hex32 | null): readonly (readonly [Hex32, string])[] {
     if (position === '' || digest === null) return []
     const { detached } = this.#revisionOf(this.#activationAt(position))
     const part = detached.find((each) => detachedDigest(each) === digest)
@@ -362,7 +366,7 @@ class LineageFinder {
     return decoded?.kind === 'ok' ? [[digest, decoded.salt]] : []
   }
 
-  #activationAt(position: Position): Activation {
+  #activationAt(position: HistoryPosition): Activation {
     const activation = this.#state.activations.get(position)
     invariant(activation !== undefined, 'A write names an activation that is not kept.', {
       position,
@@ -377,6 +381,6 @@ class LineageFinder {
   }
 }
 
-function lastOf(positions: readonly Position[]): Position {
+function lastOf(positions: readonly HistoryPosition[]): HistoryPosition {
   return positions.reduce((last, position) => (position > last ? position : last), '')
 }

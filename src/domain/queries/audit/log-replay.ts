@@ -32,9 +32,9 @@ import { createMachine, type Machine } from '../machine.js'
 import {
   envelopeInLeaf,
   EntryReplay,
-  type Difference,
+  type ReplayDifference,
   type ReadLeaf,
-  type Unchecked,
+  type UncheckedEntry,
 } from './entry-replay.js'
 
 interface LogReplayOptions {
@@ -59,7 +59,7 @@ export interface UncheckedRest {
 
 export type LogVerdict =
   | { readonly kind: 'valid' }
-  | ({ readonly kind: 'differs' } & Omit<Difference, 'index'>)
+  | ({ readonly kind: 'differs' } & Omit<ReplayDifference, 'index'>)
   | { readonly kind: 'undecided'; readonly why: string }
 
 export class LogReplay {
@@ -68,7 +68,7 @@ export class LogReplay {
   #tree = new GrowingTree()
   #machine: Machine | null = null
   #replay: EntryReplay | null = null
-  #stopped: Unchecked | null = null
+  #stopped: UncheckedEntry | null = null
   /** Collects the leaves of the log's first entry until it is complete. */
   #start: Uint8Array[] = []
   #epoch: EpochStart | null = null
@@ -113,7 +113,7 @@ export class LogReplay {
   }
 
   /** Takes the next leaf. Returns null if no difference has been found. A difference ends the replay. */
-  take(leaf: Uint8Array): Difference | null {
+  take(leaf: Uint8Array): ReplayDifference | null {
     if (this.#stopped !== null) {
       this.#tree.append(leaf)
       return this.#stateless.take(this.size - 1, leaf)
@@ -146,7 +146,7 @@ export class LogReplay {
   }
 
   /** Takes a leaf of a log that begins with an existing state instead of genesis. */
-  #takeStart(leaf: Uint8Array): Difference | null {
+  #takeStart(leaf: Uint8Array): ReplayDifference | null {
     this.#start.push(leaf)
     const first = decodeLeaf(this.#start[0] ?? leaf)
     if (first.kind === 'ok' && this.#start.length < first.value.n) return null
@@ -190,7 +190,7 @@ export class LogReplay {
     return this.#replay
   }
 
-  #stop(unchecked: Unchecked): Difference | null {
+  #stop(unchecked: UncheckedEntry): ReplayDifference | null {
     this.#stopped = unchecked
     const { index, entry } = unchecked
     for (const [at, leaf] of entry.entries()) {
@@ -232,7 +232,7 @@ class StatelessLeafChecks {
   }
 
   /** Checks the next leaf, which is at `index` in the log. Returns null if it passes. */
-  take(index: number, bytes: Uint8Array): Difference | null {
+  take(index: number, bytes: Uint8Array): ReplayDifference | null {
     const decoded = decodeLeaf(bytes)
     if (decoded.kind === 'refused') return { index, why: `it is not a valid leaf: ${decoded.why}` }
     const { value: fields } = decoded

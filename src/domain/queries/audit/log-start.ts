@@ -38,14 +38,19 @@ import {
   type TreeRow,
 } from '../../../core/state-machine/state/records.js'
 import { draftStartLeaf, initialStateLeaves } from '../../../core/state-machine/audit/leaves.js'
-import { differenceIn, type Difference, type ReadLeaf, type Unchecked } from './entry-replay.js'
+import {
+  differenceIn,
+  type ReplayDifference,
+  type ReadLeaf,
+  type UncheckedEntry,
+} from './entry-replay.js'
 import { recordsInParts } from '../../../core/state-machine/audit/read-state-parts.js'
 
 export type InitialMachine =
   | { readonly kind: 'ok'; readonly machine: Machine; readonly records: number }
-  | ({ readonly kind: 'differs' } & Difference)
+  | ({ readonly kind: 'differs' } & ReplayDifference)
   /** The state is not available. */
-  | Unchecked
+  | UncheckedEntry
 
 interface Options {
   readonly genesis: Genesis

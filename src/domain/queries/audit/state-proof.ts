@@ -10,7 +10,7 @@ import {
   recordHashHex,
   verifyAbsence,
   verifyPresence,
-  type Finding,
+  type ProofFinding,
   type MapProof,
   type ProofFile,
   type ProofReport,
@@ -90,8 +90,8 @@ export function checkStateProof(proof: StateProof, policy: TrustPolicy): ProofRe
   return { ...report, verdict, findings: [...report.findings, finding] }
 }
 
-function checkState({ path, record, map, leaf, inclusion }: StateProof): Finding {
-  const wrong = (found: string): Finding => ({ step: 'state', verdict: 'invalid', found })
+function checkState({ path, record, map, leaf, inclusion }: StateProof): ProofFinding {
+  const wrong = (found: string): ProofFinding => ({ step: 'state', verdict: 'invalid', found })
   const decoded = decodeLeaf(leaf)
   if (decoded.kind === 'refused') return wrong(`the leaf is not valid: ${decoded.why}`)
   const { post, origin } = decoded.value

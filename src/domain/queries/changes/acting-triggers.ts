@@ -1,5 +1,5 @@
 import {
-  unitReportsTrigger,
+  replicaReportsTrigger,
   type Id,
   type Path,
   type Revision,
@@ -24,8 +24,8 @@ export function actingTriggers(
   { paths, stages, index }: Granted,
   triggers: readonly Id[],
 ): readonly Id[] {
-  if (stages !== undefined || !triggers.includes(unitReportsTrigger)) return triggers
+  if (stages !== undefined || !triggers.includes(replicaReportsTrigger)) return triggers
   return areFirstValues(state, paths, index)
-    ? triggers.filter((name) => name !== unitReportsTrigger)
+    ? triggers.filter((name) => name !== replicaReportsTrigger)
     : triggers
 }

@@ -2,7 +2,7 @@
 import { isAtOrBelow, isOpen } from '../../../core/approval/index.js'
 import type { ChangeState, Hex16, Path, Revision } from '../../../core/approval/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
-import { mayTouch, type ListedChange } from '../../../core/state-machine/state/change-list.js'
+import { mayTouch, type IndexedChange } from '../../../core/state-machine/state/change-list.js'
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
 import type { State } from '../../../core/state-machine/state/state.js'
 import { summaryOf } from './change-view.js'
@@ -95,7 +95,7 @@ function* listed({ changeList, changes }: State, query: ChangeQuery): Generator<
   }
 }
 
-function mayFit(line: ListedChange, { states, prefix, author }: ChangeQuery): boolean {
+function mayFit(line: IndexedChange, { states, prefix, author }: ChangeQuery): boolean {
   if (states?.includes(line.state) === false) return false
   if (author !== undefined && line.author !== author) return false
   if (prefix === undefined) return true

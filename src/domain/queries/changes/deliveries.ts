@@ -1,9 +1,9 @@
-/** What a node needs to compare the reports of units with a change: who has it, and what the nodes have said so far. */
+/** What a node needs to compare the reports of replicas with a change: who has it, and what the nodes have said so far. */
 import {
   epochStartIndex,
   predates,
   isLayoutPath,
-  unitReportsTrigger,
+  replicaReportsTrigger,
   type Delivery,
   type Hex16,
   type Hex32,
@@ -19,7 +19,7 @@ import type { Activation } from '../../../core/state-machine/events.js'
 import { grantInForce, grantUntil } from '../../../core/state-machine/rollback/grant.js'
 import { holdsOnDelivery } from '../../../core/state-machine/stages/next-stage.js'
 import { deliveryAt } from '../../../core/state-machine/stages/rollout.js'
-import { isCureWanted, selectsUnits } from '../../../core/state-machine/stages/tallies.js'
+import { isCureWanted, selectsReplicas } from '../../../core/state-machine/stages/tallies.js'
 import { holdForReports, isWaivable } from '../../../core/state-machine/stages/waiver.js'
 import { tallyViews } from './rollout-view.js'
 import { isRollingOut, hasEnded } from '../../../core/state-machine/state/change-index.js'
@@ -69,7 +69,7 @@ export interface DeliveredChange {
     readonly paths: readonly Path[]
     /** Set if that was the planned end of a temporary change. */
     readonly isEnd?: true
-    /** Set if the nodes did that because of the reports of units. */
+    /** Set if the nodes did that because of the reports of replicas. */
     readonly isByReports?: true
   }
 }
@@ -108,7 +108,7 @@ export function deliveredChange(
     triggers,
     ...(until !== undefined && { until }),
     mayFreeze: grant !== undefined && reader.terms(change).freezeMs !== null,
-    watch: watched.filter((name) => name !== unitReportsTrigger),
+    watch: watched.filter((name) => name !== replicaReportsTrigger),
     wants: wantedVerdicts(context, change, activation),
     ...(isRollingOut(change) && isWaivable(context, change) && { isWaivable: true }),
     ...(mayPassEarly(context, change) && { mayPassEarly: true }),
@@ -126,7 +126,9 @@ export function deliveredChange(
 }
 
 function isByReports({ state }: ReadContext, { changeId, index }: Activation): boolean {
-  return state.detections.get(entryOfChangeRowId(changeId, index))?.trigger === unitReportsTrigger
+  return (
+    state.detections.get(entryOfChangeRowId(changeId, index))?.trigger === replicaReportsTrigger
+  )
 }
 
 function mayPassEarly(context: ReadContext, change: ChangeRow): boolean {
@@ -199,7 +201,7 @@ function* latestRolledBack({ state }: ReadContext): Generator<Hex16> {
   }
 }
 
-/** Units that begin to report long after a rollback say nothing about when they recovered from it. */
+/** Replicas that begin to report long after a rollback say nothing about when they recovered from it. */
 const unaskedRecoveryMsMax = 60 * 60 * 1000
 
 function wantedVerdicts(
@@ -218,7 +220,7 @@ function wantedVerdicts(
   if (!isRollingOut(change) || reports === undefined) return []
   if (holdsOnDelivery(context, change).length > 0) return []
   return [
-    ...(selectsUnits(context, change) ? (['select'] as const) : []),
+    ...(selectsReplicas(context, change) ? (['select'] as const) : []),
     ...(holdForReports(context, change) === null ? [] : (['pass'] as const)),
   ]
 }

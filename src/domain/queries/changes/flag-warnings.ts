@@ -27,7 +27,7 @@ import {
   onlyVariantOf,
   readRuled,
   stepsAmong,
-  type KnownValues,
+  type KnownFlagValues,
 } from '../../flags/index.js'
 import { malformedFlagText } from '../../flags/words/index.js'
 import { renewalCommand } from '../../wording/index.js'
@@ -51,7 +51,7 @@ export function warnOfFlags(context: ReadContext, change: ChangeRow): readonly s
   ]
 }
 
-function valuesOf({ reader }: ReadContext, change: ChangeRow, ops: readonly Op[]): KnownValues {
+function valuesOf({ reader }: ReadContext, change: ChangeRow, ops: readonly Op[]): KnownFlagValues {
   const parts = ops.some((op) => 'detached' in op) ? reader.parts(change) : undefined
   const valueOf = (op: Op): Json | undefined => {
     if ('value' in op) return op.value
@@ -60,7 +60,7 @@ function valuesOf({ reader }: ReadContext, change: ChangeRow, ops: readonly Op[]
   return new Map(ops.flatMap((op) => (op.action === 'put' ? [[op.path, valueOf(op)]] : [])))
 }
 
-function warnOfMalformed(state: State, ops: readonly Op[], written: KnownValues): string[] {
+function warnOfMalformed(state: State, ops: readonly Op[], written: KnownFlagValues): string[] {
   if (ops.length === 0) return []
   const own = new Set(ops.map(({ path }) => path))
   // The warning must say nothing about values that some readers of the change may not see.
@@ -109,7 +109,7 @@ function warnOfEnded(state: State, ops: readonly Op[]): readonly string[] {
 }
 
 /** A step follows the approved rules. So a change that takes its conditions away also gives one person more than they had. */
-function warnOfWidened(state: State, written: KnownValues): readonly string[] {
+function warnOfWidened(state: State, written: KnownFlagValues): readonly string[] {
   if (written.size === 0) return []
   return sortedIds(state.governance.standing.keys()).flatMap((name) => {
     const document = state.governance.standing.get(name)
@@ -135,7 +135,7 @@ function hasConditions(base: Json | undefined, variant: string): boolean | undef
 }
 
 /** Below feature level 19 a step was a whole value, so it keeps the rules that the flag had when it was approved. */
-function warnOfSteps({ governance, logTime }: State, written: KnownValues): readonly string[] {
+function warnOfSteps({ governance, logTime }: State, written: KnownFlagValues): readonly string[] {
   return sortedIds(governance.standing.keys()).flatMap((name) => {
     const document = governance.standing.get(name)
     if (document === undefined || document.until <= logTime) return []

@@ -22,14 +22,14 @@ import { contentAfter, type Parts } from '../../../core/state-machine/state/conf
 import { inOwnSlice, loadValues } from '../../../core/state-machine/state/large-change.js'
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
 import { idleAfterMs } from '../deadlines.js'
-import { safeguardsOf, type Proposal } from '../risk/subject.js'
+import { safeguardsOf, type RiskProposal } from '../risk/subject.js'
 import { withTiming } from '../timing/timing-view.js'
 import type { DiffView, PreviewView } from '../views.js'
 import { explain, explainRefusal } from './explain.js'
 import { rollbackView } from './rollback-view.js'
 import { warnOfSideEffects, warnOfChoice } from './side-effects.js'
 
-export type Attempt = <Seen>(
+export type PreviewAttempt = <Seen>(
   command: Command,
   verify: Verify,
   look: (context: ApplyContext, result: CommandResult | null) => Seen,
@@ -46,7 +46,7 @@ interface Subject {
 export function previewOf(
   context: ReadContext,
   command: Command,
-  attempt: Attempt,
+  attempt: PreviewAttempt,
   nowMs?: number,
 ): PreviewView {
   const signed = signedBodyOf(context, command)
@@ -102,7 +102,7 @@ function dependsOnClock(signed: SignedBody | undefined): boolean {
 }
 
 /** Returns undefined if the command is not a proposal, if it is a choice, which was rated with its approval, or if a detached value is missing. */
-export function proposalIn(context: ReadContext, command: Command): Proposal | undefined {
+export function proposalIn(context: ReadContext, command: Command): RiskProposal | undefined {
   const signed = signedBodyOf(context, command)
   if (signed?.word !== 'propose' || command.kind !== 'submit') return undefined
   if (isChoice(context.state, signed.body)) return undefined

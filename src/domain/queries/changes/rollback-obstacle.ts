@@ -1,5 +1,5 @@
 /** Says whether the detectors could roll a change back now, so that nobody is told to wait for a rollback in vain. */
-import { unitReportsTrigger, type Hex16, type Ms } from '../../../core/approval/index.js'
+import { replicaReportsTrigger, type Hex16, type Ms } from '../../../core/approval/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import { findRollback } from '../../../core/state-machine/rollback/covered.js'
 import { checkDetector, isAutomationOn } from '../../../core/state-machine/rollback/detect.js'
@@ -25,7 +25,7 @@ export function findRollbackObstacle(
   )
   if (activation.reports === undefined)
     return { withoutReports: grant.by.map(({ policy, rule }) => ({ policy, rule })) }
-  if (!triggers.includes(unitReportsTrigger)) return 'no-reports'
+  if (!triggers.includes(replicaReportsTrigger)) return 'no-reports'
   if (!isAutomationOn(context)) return 'turned-off'
   if (filledBy(context, grant, requestsOfAllDetectors(context)) === null) return 'no-detectors'
   return findRollback(context, change).kind === 'refused' ? 'blocked' : undefined

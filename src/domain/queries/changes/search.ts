@@ -13,7 +13,7 @@ import type { Ms, Path } from '../../../core/approval/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import {
   mayTouch,
-  type ListedChange,
+  type IndexedChange,
   type ListOrder,
   type ListPosition,
 } from '../../../core/state-machine/state/change-list.js'
@@ -130,7 +130,7 @@ function filterOf({ state }: ReadContext, { words = [], ...rest }: ChangeSearch)
 
 /** A prefilter on the list entry. It returns false only if the change does not match. */
 function mayFit(
-  line: ListedChange,
+  line: IndexedChange,
   { states, prefix, author, during, words, differencesFrom }: SearchFilter,
 ): boolean {
   if (states?.includes(line.state) === false) return false

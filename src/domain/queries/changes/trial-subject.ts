@@ -1,4 +1,4 @@
-/** What a node needs to know of an open change to hand it to the units that try it. */
+/** What a node needs to know of an open change to hand it to the replicas that try it. */
 import {
   pathsToTry,
   type Hex16,

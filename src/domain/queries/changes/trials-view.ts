@@ -34,7 +34,7 @@ export interface TrialView extends TrialSummary {
   readonly required: boolean
   /** The latest result of each of the service's programs for the current revision. */
   readonly results: readonly CheckResultView[]
-  /** What the answering node has heard from the service's units. Absent if none of them offers to try this change. */
+  /** What the answering node has heard from the service's replicas. Absent if none of them offers to try this change. */
   readonly runner?: 'ready' | 'no-isolation' | 'no-key'
   /** The programs that the answering node expects to try a required change, and that have no result yet. */
   readonly awaited?: readonly Id[]

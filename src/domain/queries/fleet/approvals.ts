@@ -31,7 +31,7 @@ import { targetApprovalsMax, unreadApprovalsMax } from './limits.js'
 import { approvalIn, targetAt } from './targets.js'
 import type { ServiceDeployment } from './types.js'
 
-export interface Approval {
+export interface FleetApproval {
   readonly path: Path
   /** When people approved it. Neither a revocation nor a rollback makes it newer. */
   readonly revision: Revision
@@ -42,14 +42,14 @@ export interface Approval {
   readonly images?: readonly Deployment[]
 }
 
-export interface Approvals {
-  release: Approval | undefined
+export interface FleetApprovals {
+  release: FleetApproval | undefined
   /** Newest first, also those that no longer hold. */
-  artifacts: readonly Approval[]
+  artifacts: readonly FleetApproval[]
 }
 
 interface Remembered {
-  readonly read: () => Steps<Approvals>
+  readonly read: () => Steps<FleetApprovals>
   /** The paths that may have changed since the last question. */
   readonly written: Set<Path>
 }
@@ -59,9 +59,9 @@ const memories = new WeakMap<State, Map<string, Remembered>>()
 export function* approvalsOf(
   current: () => ReadContext,
   target: string,
-): Steps<Readonly<Approvals>> {
+): Steps<Readonly<FleetApprovals>> {
   const memory = memoryOf(current().state)
-  // A unit can report any folder, so a target without values takes no memory.
+  // A replica can report any folder, so a target without values takes no memory.
   if (!memory.has(target) && !current().state.writeIndex.isWrittenBelow(deploymentsPrefix + target))
     return { release: undefined, artifacts: [] }
   const { read, written } = memory.get(target) ?? {
@@ -93,12 +93,12 @@ function memoryOf(state: State): Map<string, Remembered> {
   return memory
 }
 
-function* readNewest(current: () => ReadContext, target: string): Steps<Approvals> {
+function* readNewest(current: () => ReadContext, target: string): Steps<FleetApprovals> {
   const last = yield* lastRevisionsFrom(
     current,
     `${deploymentsPrefix}${target}/${digestSegmentStart}`,
   )
-  let artifacts: readonly Approval[] = []
+  let artifacts: readonly FleetApproval[] = []
   for (const [path, revision] of yield* sortInSteps([...last], (a, b) => b[1] - a[1])) {
     // No approval is newer than the last write of its path.
     if (revision < (artifacts[targetApprovalsMax - 1]?.revision ?? 0)) break
@@ -109,10 +109,10 @@ function* readNewest(current: () => ReadContext, target: string): Steps<Approval
 }
 
 function newestWith(
-  known: readonly Approval[],
+  known: readonly FleetApproval[],
   path: Path,
-  approval: Approval | undefined,
-): readonly Approval[] {
+  approval: FleetApproval | undefined,
+): readonly FleetApproval[] {
   return known
     .filter((one) => one.path !== path)
     .concat(approval ?? [])
@@ -123,7 +123,7 @@ function newestWith(
 const endings = { change: 'revoked', rollback: 'rolled-back', end: 'ended' } as const
 
 /** Returns undefined if the path has no approval, and had none before it was deleted. */
-export function approvalAt(state: State, target: string, path: Path): Approval | undefined {
+export function approvalAt(state: State, target: string, path: Path): FleetApproval | undefined {
   const last = state.writes.get(writeRowId(path, state.writeIndex.lastRevision(path) ?? 0))
   if (last === undefined) return undefined
   const isGone = last.content.kind === 'deleted'
@@ -162,7 +162,7 @@ function approvingWrite(state: State, put: WriteRow): WriteRow {
   return write
 }
 
-type Subject = Pick<ServiceDeployment, 'kind' | 'name' | 'digest'> & Pick<Approval, 'images'>
+type Subject = Pick<ServiceDeployment, 'kind' | 'name' | 'digest'> & Pick<FleetApproval, 'images'>
 
 function subjectOf(target: string, path: Path, value: Json): Subject | undefined {
   if (path !== releasePath(target)) {

@@ -1,25 +1,28 @@
-/** Counts the images and versions that units say they run, and compares them with the approvals. Only a digest is evidence. */
+/** Counts the images and versions that replicas say they run, and compares them with the approvals. Only a digest is evidence. */
 import { deploymentsPrefix } from '../../../core/approval/index.js'
 import { filterInSteps, groupInSteps, sortInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
 import { deploymentPath, isDigest, productOf, splitTag } from '../../deployments/index.js'
-import type { KnownUnit } from '../../rollouts/index.js'
+import type { KnownReplica } from '../../rollouts/index.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import type { ReadFilter } from '../access/read-filter.js'
-import { approvalAt, approvalsOf, type Approval, type Approvals } from './approvals.js'
+import { approvalAt, approvalsOf, type FleetApproval, type FleetApprovals } from './approvals.js'
 import type { Folders } from './folders.js'
-import type { Member } from './members.js'
+import type { FleetMember } from './members.js'
 import type { ReportedArtifact, RunningArtifact, RunningArtifacts } from './types.js'
 
 type Comparison = Pick<RunningArtifact, 'state' | 'target'>
 
 /** A report would reveal a restricted deployment, or a tag that is a restricted setting. */
-export function seesArtifacts({ seesAllOf }: ReadFilter, { folder, targets }: Member): boolean {
+export function seesArtifacts(
+  { seesAllOf }: ReadFilter,
+  { folder, targets }: FleetMember,
+): boolean {
   return [folder, ...targets.map((target) => `${deploymentsPrefix}${target}/`)].every(seesAllOf)
 }
 
-export function artifactOf(unit: KnownUnit): ReportedArtifact | undefined {
-  const text = unit.artifact ?? ''
+export function artifactOf(replica: KnownReplica): ReportedArtifact | undefined {
+  const text = replica.artifact ?? ''
   return text === '' ? undefined : parseArtifact(text)
 }
 
@@ -29,13 +32,13 @@ function parseArtifact(text: string): ReportedArtifact {
   return isDigest(digest) ? { name: text.slice(0, Math.max(at, 0)), digest } : { name: text }
 }
 
-const isHeard = ({ presence, problem }: KnownUnit): boolean =>
+const isHeard = ({ presence, problem }: KnownReplica): boolean =>
   presence === 'reporting' && problem?.kind !== 'silent'
 
 export function* countArtifacts(
   folders: Folders,
   targets: readonly string[],
-  all: readonly { readonly unit: KnownUnit }[],
+  all: readonly { readonly unit: KnownReplica }[],
   itemsMax: number,
 ): Steps<RunningArtifacts | undefined> {
   const heard = yield* filterInSteps(all, ({ unit }) => isHeard(unit))
@@ -86,7 +89,7 @@ function* compare(
   return lacking ?? {}
 }
 
-function namesIn({ artifacts, release }: Readonly<Approvals>): readonly string[] {
+function namesIn({ artifacts, release }: Readonly<FleetApprovals>): readonly string[] {
   return [
     ...artifacts.map(({ deployment }) => deployment.name),
     ...(release?.images ?? []).map(({ artifact }) => artifact),
@@ -97,7 +100,10 @@ function namesIn({ artifacts, release }: Readonly<Approvals>): readonly string[]
  * A release may go back to an image that was approved long ago, so its images are as new as it is. If two versions took
  * effect in another order than they were proposed, as after a hotfix, either may run.
  */
-function isSuperseded(own: Approval, { artifacts, release }: Readonly<Approvals>): boolean {
+function isSuperseded(
+  own: FleetApproval,
+  { artifacts, release }: Readonly<FleetApprovals>,
+): boolean {
   const { name, digest } = own.deployment
   const isRival = (other: string): boolean => productOf(other) === productOf(name)
   const current = release?.deployment.state === 'approved' ? release : undefined

@@ -2,7 +2,7 @@
 import { groupedBy } from '../../../base/grouped-by.js'
 import type { Steps } from '../../../base/steps.js'
 import { deploymentPath, withoutVersion } from '../../deployments/index.js'
-import { approvalAt, approvalsOf, type Approval } from './approvals.js'
+import { approvalAt, approvalsOf, type FleetApproval } from './approvals.js'
 import type { Folders } from './folders.js'
 import type { ServiceDeployment } from './types.js'
 
@@ -43,13 +43,13 @@ function* deploymentsOf(
   return [release.deployment, ...images, ...newestVersions(later)]
 }
 
-const holds = ({ deployment }: Approval): boolean => deployment.state === 'approved'
+const holds = ({ deployment }: FleetApproval): boolean => deployment.state === 'approved'
 
 /**
  * A version whose approval is gone may still run, so it is named until a newer one is approved. If an older version
  * takes effect after a hotfix, either may run.
  */
-function newestVersions(artifacts: readonly Approval[]): readonly ServiceDeployment[] {
+function newestVersions(artifacts: readonly FleetApproval[]): readonly ServiceDeployment[] {
   return [...groupedBy(artifacts, ({ deployment }) => withoutVersion(deployment.name)).values()]
     .flatMap((versions) => {
       const proposedLast = versions.toSorted((a, b) => b.openedIndex - a.openedIndex).find(holds)

@@ -6,7 +6,7 @@ import { mapInSteps, sharedSteps, type Steps } from '../../../base/steps.js'
 import { canonicalText, compareCodeUnits } from '../../../core/signing/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import type { EntryContent } from '../../../core/state-machine/events.js'
-import type { Folder, Folders } from './folders.js'
+import type { FleetFolder, Folders } from './folders.js'
 import { serviceItemsMax, shownValueLengthMax } from './limits.js'
 import type { ServiceCell, SettingDifference } from './types.js'
 
@@ -28,7 +28,7 @@ interface Compared {
 }
 
 /** A comparison holds as long as neither folder changes. */
-const comparisons = new WeakMap<Folder, WeakMap<Folder, () => Steps<Compared>>>()
+const comparisons = new WeakMap<FleetFolder, WeakMap<FleetFolder, () => Steps<Compared>>>()
 
 /** Returns the same text for the same value, whether it is inline or detached. */
 export function comparableText(content: EntryContent | undefined): string | undefined {
@@ -41,7 +41,7 @@ function* compareFolders(folders: Folders, sides: Sides): Steps<Compared | undef
   const { from, to } = sides
   if ((yield* folders.visible(from)).length === 0) return undefined
   const [source, target] = [yield* folders.unfiltered(from), yield* folders.unfiltered(to)]
-  const bySource = comparisons.get(target) ?? new WeakMap<Folder, () => Steps<Compared>>()
+  const bySource = comparisons.get(target) ?? new WeakMap<FleetFolder, () => Steps<Compared>>()
   const compare =
     bySource.get(source) ??
     sharedSteps(compareAll.bind(null, folders.current, sides, source, target))
@@ -100,8 +100,8 @@ function findSetting(
 function* compareAll(
   current: () => ReadContext,
   { from, to }: Sides,
-  source: Folder,
-  target: Folder,
+  source: FleetFolder,
+  target: FleetFolder,
 ): Steps<Compared> {
   const ends = new Set<string>()
   for (const { paths } of source)

@@ -19,7 +19,7 @@ import { readsCovering } from '../../../base/prefixes.js'
 import type { ServiceUpdate } from './types.js'
 
 /** Paths that one activation has written or deleted. */
-export interface Written extends ServiceUpdate {
+export interface WrittenFolder extends ServiceUpdate {
   readonly revision: Revision
   readonly paths: readonly Path[]
   /** Absent if all readers got them at once. */
@@ -27,10 +27,10 @@ export interface Written extends ServiceUpdate {
 }
 
 /** The last write of each path under one read. It is the same object until one of them changes. */
-export type Folder = readonly Written[]
+export type FleetFolder = readonly WrittenFolder[]
 
 interface Remembered {
-  readonly read: () => Steps<Folder>
+  readonly read: () => Steps<FleetFolder>
   paths: number
 }
 
@@ -49,14 +49,14 @@ const pathsPerEntry = 10
 export class Folders {
   readonly current: () => ReadContext
   readonly access: ReadFilter
-  readonly #visible = new Map<string, Folder>()
+  readonly #visible = new Map<string, FleetFolder>()
 
   constructor(current: () => ReadContext, access: ReadFilter) {
     this.current = current
     this.access = access
   }
 
-  *visible(read: string): Steps<Folder> {
+  *visible(read: string): Steps<FleetFolder> {
     const known = this.#visible.get(read)
     if (known !== undefined) return known
     const whole = this.access.mayWatch(read) ? yield* this.unfiltered(read) : []
@@ -65,15 +65,15 @@ export class Folders {
     return folder
   }
 
-  unfiltered(read: string): Steps<Folder> {
+  unfiltered(read: string): Steps<FleetFolder> {
     const memory = memoryOf(this.current().state)
     return (memory.folders.get(read) ?? remember(this.current, memory, read)).read()
   }
 
   /** A layout may differ only in names that the caller may not read. */
-  *#filter(folder: Folder): Steps<Folder> {
+  *#filter(folder: FleetFolder): Steps<FleetFolder> {
     const isVisible = (path: Path): boolean => !isLayoutPath(path) && this.access.sees(path)
-    const kept: Written[] = []
+    const kept: WrittenFolder[] = []
     for (const written of folder) {
       const paths = yield* filterInSteps(written.paths, isVisible)
       if (paths.length > 0) kept.push({ ...written, paths })
@@ -143,8 +143,8 @@ export function* lastRevisionsFrom(
 export function* groupWrites(
   current: () => ReadContext,
   revisions: ReadonlyMap<Path, Revision>,
-): Steps<Folder> {
-  const groups: Written[] = []
+): Steps<FleetFolder> {
+  const groups: WrittenFolder[] = []
   const byRevision = yield* groupInSteps(revisions.keys(), (path) => revisions.get(path) ?? 0)
   for (const [revision, paths] of byRevision) {
     const left = new Set(paths)
@@ -166,7 +166,7 @@ export function originOf(
   state: State,
   changeId: string,
   revision: Revision,
-): Pick<Written, 'title' | 'of' | 'delivery'> {
+): Pick<WrittenFolder, 'title' | 'of' | 'delivery'> {
   const change = state.changes.get(changeId)
   if (change === undefined) return { title: '', of: 'change' }
   const { title, rollout, takenBack: rollbackId = '' } = change

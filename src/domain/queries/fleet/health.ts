@@ -1,12 +1,12 @@
-/** Decides the state of a unit, and that of a service in one environment and in all. */
+/** Decides the state of a replica, and that of a service in one environment and in all. */
 import {
   driftedSince,
   isUnwell,
   shownProblemOf,
   whyUnready,
-  type KnownUnit,
+  type KnownReplica,
 } from '../../rollouts/index.js'
-import type { ServiceCell, ServiceHealth, UnitState } from './types.js'
+import type { ServiceCell, ServiceHealth, ReplicaState } from './types.js'
 
 /** The worst comes first. */
 export const healthOrder: readonly ServiceHealth[] = [
@@ -22,8 +22,8 @@ export const healthOrder: readonly ServiceHealth[] = [
   'healthy',
 ]
 
-/** What one unit in each state makes of its service. The worst comes first. */
-const consequences: Readonly<Record<UnitState, ServiceHealth>> = {
+/** What one replica in each state makes of its service. The worst comes first. */
+const consequences: Readonly<Record<ReplicaState, ServiceHealth>> = {
   failing: 'failing',
   died: 'failing',
   refused: 'degraded',
@@ -39,20 +39,20 @@ const consequences: Readonly<Record<UnitState, ServiceHealth>> = {
   unreporting: 'unknown',
 }
 
-export const unitStateOrder = Object.keys(consequences) as readonly UnitState[]
+export const replicaStateOrder = Object.keys(consequences) as readonly ReplicaState[]
 
-export function unitStateOf(unit: KnownUnit, isBehind: boolean): UnitState {
-  const { presence, revision } = unit
+export function replicaStateOf(replica: KnownReplica, isBehind: boolean): ReplicaState {
+  const { presence, revision } = replica
   if (presence === 'unreporting' || presence === 'unknown') return presence
-  if (isUnwell(unit)) return shownProblemOf(unit)?.kind ?? 'died'
+  if (isUnwell(replica)) return shownProblemOf(replica)?.kind ?? 'died'
   if (revision === 0) return 'starting'
-  if (driftedSince(unit) !== undefined) return 'drifted'
-  if (whyUnready(unit) !== undefined) return 'unready'
-  if (unit.turn !== undefined) return 'updating'
+  if (driftedSince(replica) !== undefined) return 'drifted'
+  if (whyUnready(replica) !== undefined) return 'unready'
+  if (replica.turn !== undefined) return 'updating'
   return isBehind ? 'behind' : 'healthy'
 }
 
-/** `isComplete` is false while the node may not have heard all units yet. */
+/** `isComplete` is false while the node may not have heard all replicas yet. */
 export function healthOf(
   {
     states,
@@ -63,7 +63,7 @@ export function healthOf(
   isComplete: boolean,
 ): ServiceHealth {
   if (states.silent === units) return 'failing'
-  const worst = unitStateOrder.find((state) => state in states)
+  const worst = replicaStateOrder.find((state) => state in states)
   const health = worst === undefined ? 'no-units' : consequences[worst]
   if (requestHarm !== undefined && health !== 'failing') return 'degraded'
   if (!isComplete && (health === 'healthy' || health === 'no-units')) return 'unknown'

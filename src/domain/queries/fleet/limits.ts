@@ -5,7 +5,7 @@ export const cellItemsMax = 5
 /** Those items, and differing settings, for each environment of one service. Exceeded: the rest is counted. */
 export const serviceItemsMax = 100
 /** Replicas that are listed for one service. Exceeded: the healthiest are left out, and can be asked for by name. Unlisted. */
-export const serviceUnitsMax = 500
+export const serviceReplicasMax = 500
 /** The newest approvals of a target, among which that view finds its artifacts. Exceeded: `countersign deployments` lists the others. Unlisted. */
 export const targetApprovalsMax = 20
 

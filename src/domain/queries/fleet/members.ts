@@ -1,8 +1,8 @@
-/** Finds each service in each environment, and its units. */
+/** Finds each service in each environment, and its replicas. */
 import { isSystemPath, type Id, type ServiceRecord } from '../../../core/approval/index.js'
 import { eachInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
-import { isUnwell, type KnownUnit } from '../../rollouts/index.js'
+import { isUnwell, type KnownReplica } from '../../rollouts/index.js'
 import { releaseTargetAt } from '../../kubernetes/index.js'
 import { listServices } from '../services.js'
 import type { Environments, Location } from '../../environments/index.js'
@@ -11,38 +11,41 @@ import { targetsOf } from './targets.js'
 import { covers, readOfGlob, readsCovering, withoutCovered } from '../../../base/prefixes.js'
 
 /** One service in one environment. */
-export interface Member extends Location {
+export interface FleetMember extends Location {
   readonly record?: ServiceRecord
-  /** The name of its record, or the one that its units give. */
+  /** The name of its record, or the one that its replicas give. */
   readonly name: Id | undefined
   readonly folder: string
   readonly reads: readonly string[]
   readonly targets: readonly string[]
-  units: readonly KnownUnit[]
+  units: readonly KnownReplica[]
 }
 
 export function* findMembers(
   folders: Folders,
   environments: Environments,
-  units: readonly KnownUnit[],
-): Steps<readonly Member[]> {
+  units: readonly KnownReplica[],
+): Steps<readonly FleetMember[]> {
   const records = listServices(folders.current().state)
   const members = new Members(environments)
   yield* members.addRecords(records.filter(({ status }) => status !== 'removed'))
-  const replicas = yield* groupInSteps(units, (unit) => {
-    const isGone = unit.isReplaced === true || (unit.presence === 'left' && !isUnwell(unit))
-    return isGone ? '' : `${unit.person} ${givenNameOf(unit) ?? ''} ${unit.reads.join(' ')}`
+  const replicas = yield* groupInSteps(units, (replica) => {
+    const isGone =
+      replica.isReplaced === true || (replica.presence === 'left' && !isUnwell(replica))
+    return isGone
+      ? ''
+      : `${replica.person} ${givenNameOf(replica) ?? ''} ${replica.reads.join(' ')}`
   })
   for (const [key, alike] of replicas) {
     yield 0
-    const [unit] = alike
-    if (unit === undefined || key === '') continue
-    if (folders.current().state.governance.person(unit.person)?.status === 'removed') continue
-    const reads = unit.reads.filter((one) => !isSystemPath(one) && folders.access.mayWatch(one))
-    let member = members.find(unit, reads)
-    const hasOwn = givenNameOf(unit) !== undefined || reads.some((one) => !members.isShared(one))
+    const [replica] = alike
+    if (replica === undefined || key === '') continue
+    if (folders.current().state.governance.person(replica.person)?.status === 'removed') continue
+    const reads = replica.reads.filter((one) => !isSystemPath(one) && folders.access.mayWatch(one))
+    let member = members.find(replica, reads)
+    const hasOwn = givenNameOf(replica) !== undefined || reads.some((one) => !members.isShared(one))
     if (member === undefined && hasOwn && (yield* isService(folders, alike, reads)))
-      member = members.addUnrecorded(unit, reads)
+      member = members.addUnrecorded(replica, reads)
     if (member !== undefined) member.units = member.units.concat(alike)
   }
   return members.all
@@ -51,10 +54,10 @@ export function* findMembers(
 /** Anybody can read an invented prefix, and tools read the whole tree. Neither makes a service. */
 function* isService(
   folders: Folders,
-  units: readonly KnownUnit[],
+  replicas: readonly KnownReplica[],
   reads: readonly string[],
 ): Steps<boolean> {
-  const isReporting = units.some(({ presence }) => presence !== 'unreporting')
+  const isReporting = replicas.some(({ presence }) => presence !== 'unreporting')
   for (const read of reads) {
     if (isReporting && folders.access.seesAllOf(read)) return true
     if ((isReporting || read !== '/') && (yield* folders.visible(read)).length > 0) return true
@@ -62,10 +65,10 @@ function* isService(
   return false
 }
 
-/** A program that is given no name of a service uses that of its unit. */
-function givenNameOf(unit: KnownUnit): Id | undefined {
-  const name = unit.readMode?.service
-  return name === unit.unit ? undefined : name
+/** A program that is given no name of a service uses that of its replica. */
+function givenNameOf(replica: KnownReplica): Id | undefined {
+  const name = replica.readMode?.service
+  return name === replica.unit ? undefined : name
 }
 
 const readsOf = ({ reads }: ServiceRecord): readonly string[] =>
@@ -77,10 +80,10 @@ function folderOf(read: string): string {
 }
 
 class Members {
-  readonly all: Member[] = []
+  readonly all: FleetMember[] = []
   readonly #environments: Environments
-  readonly #byName = new Map<string, Member[]>()
-  readonly #byFolder = new Map<string, Member[]>()
+  readonly #byName = new Map<string, FleetMember[]>()
+  readonly #byFolder = new Map<string, FleetMember[]>()
   /** The number of records that read each folder. */
   readonly #readers = new Map<string, number>()
   readonly #shared = new Set<string>()
@@ -106,25 +109,25 @@ class Members {
     }
   }
 
-  addUnrecorded(unit: KnownUnit, reads: readonly string[]): Member {
-    const folder = this.#folderOfUnit(unit, reads)
-    return this.#add({ name: givenNameOf(unit), folder, reads: withoutCovered(reads) })
+  addUnrecorded(replica: KnownReplica, reads: readonly string[]): FleetMember {
+    const folder = this.#folderOfReplica(replica, reads)
+    return this.#add({ name: givenNameOf(replica), folder, reads: withoutCovered(reads) })
   }
 
-  /** The key of a joined service decides. Other units go by the name that they give, and then by what they read. */
-  find(unit: KnownUnit, reads: readonly string[]): Member | undefined {
-    const isRead = ({ folder }: Member): boolean =>
+  /** The key of a joined service decides. Other replicas go by the name that they give, and then by what they read. */
+  find(replica: KnownReplica, reads: readonly string[]): FleetMember | undefined {
+    const isRead = ({ folder }: FleetMember): boolean =>
       reads.some((read) => covers(folder, read) || covers(read, folder))
-    const joined = this.#byName.get(unit.person)?.filter(({ record }) => record?.prefixes.length)
+    const joined = this.#byName.get(replica.person)?.filter(({ record }) => record?.prefixes.length)
     if (joined?.length) return joined.find(isRead) ?? joined[0]
     if (reads.length === 0) return undefined
-    const name = givenNameOf(unit)
-    const namesakes = this.#byName.get(name ?? unit.person) ?? []
+    const name = givenNameOf(replica)
+    const namesakes = this.#byName.get(name ?? replica.person) ?? []
     const named =
       namesakes.find(isRead) ??
       namesakes.find(({ record }) => reads.every((read) => record?.defaultPrefixes?.includes(read)))
     if (named !== undefined) return named
-    const own = this.#folderOfUnit(unit, reads)
+    const own = this.#folderOfReplica(replica, reads)
     for (const folder of readsCovering(own)) {
       const [first] = this.#byFolder.get(folder) ?? []
       if (first === undefined || (folder !== own && (!first.record || first.rest === ''))) continue
@@ -154,12 +157,12 @@ class Members {
   }
 
   /** `exec` and the library name their own prefix first. */
-  #folderOfUnit(unit: KnownUnit, reads: readonly string[]): string {
-    const kind = unit.readMode?.kind
+  #folderOfReplica(replica: KnownReplica, reads: readonly string[]): string {
+    const kind = replica.readMode?.kind
     const isOrdered = kind === 'environment' || kind === 'library'
     const unshared = reads.filter((read) => !this.isShared(read))
     const own = isOrdered ? unshared.slice(0, 1) : unshared
-    return this.#ownFolder(givenNameOf(unit), own.length > 0 ? own : reads)
+    return this.#ownFolder(givenNameOf(replica), own.length > 0 ? own : reads)
   }
 
   /** Prefers a folder that is named like the service, and then the one that the fewest services read. */
@@ -172,7 +175,7 @@ class Members {
     return reads.map(folderOf).sort((a, b) => rankOf(a) - rankOf(b))[0] ?? ''
   }
 
-  #add(given: Pick<Member, 'record' | 'name' | 'folder' | 'reads'>): Member {
+  #add(given: Pick<FleetMember, 'record' | 'name' | 'folder' | 'reads'>): FleetMember {
     const targets = targetsOf(given.folder, given.reads)
     const member = { ...given, ...this.#environments.locate(given.folder), targets, units: [] }
     this.all.push(member)
@@ -182,6 +185,6 @@ class Members {
   }
 }
 
-function append(lists: Map<string, Member[]>, key: string, member: Member): void {
+function append(lists: Map<string, FleetMember[]>, key: string, member: FleetMember): void {
   if (lists.get(key)?.push(member) === undefined) lists.set(key, [member])
 }

@@ -2,25 +2,28 @@
 import { eachInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
 import type { Environments } from '../../environments/index.js'
-import type { Member } from './members.js'
+import type { FleetMember } from './members.js'
 
-export interface Row {
+export interface FleetRow {
   readonly name: string
   /** Sources first. */
-  readonly members: readonly Member[]
+  readonly members: readonly FleetMember[]
 }
 
 /** Services that share a folder, such as `web` and `worker`, are told apart by their names. */
-const distinctions: readonly ((member: Member) => unknown)[] = [
+const distinctions: readonly ((member: FleetMember) => unknown)[] = [
   stemOf,
   ({ name }) => name,
   (member) => member,
 ]
 
-export function* rowsOf(all: readonly Member[], environments: Environments): Steps<readonly Row[]> {
+export function* rowsOf(
+  all: readonly FleetMember[],
+  environments: Environments,
+): Steps<readonly FleetRow[]> {
   const byFolder = yield* groupInSteps(all, (one) => one.rest || ` ${stemOf(one)}`)
   const records = new Set(all.map(({ record }) => record?.name))
-  const rows = new Map<string, Row>()
+  const rows = new Map<string, FleetRow>()
   for (const sharing of byFolder.values()) {
     yield* eachInSteps(yield* split(sharing), (found) => {
       const members = found.toSorted((a, b) => environments.compare(a.environment, b.environment))
@@ -36,11 +39,14 @@ export function* rowsOf(all: readonly Member[], environments: Environments): Ste
 }
 
 /** Splits the members until no row has two in one environment. */
-function* split(members: readonly Member[], depth = 0): Steps<readonly (readonly Member[])[]> {
+function* split(
+  members: readonly FleetMember[],
+  depth = 0,
+): Steps<readonly (readonly FleetMember[])[]> {
   const keyOf = distinctions[depth]
   const environments = new Set(members.map(({ environment }) => environment))
   if (keyOf === undefined || environments.size === members.length) return [members]
-  const rows: (readonly Member[])[] = []
+  const rows: (readonly FleetMember[])[] = []
   for (const part of (yield* groupInSteps(members, keyOf)).values()) {
     for (const row of yield* split(part, depth + 1)) rows.push(row)
     yield 0
@@ -49,13 +55,13 @@ function* split(members: readonly Member[], depth = 0): Steps<readonly (readonly
 }
 
 /** Returns its name without the environment, such as `shop` for `shop-staging`. */
-function stemOf({ name, environment, rest }: Member): string {
+function stemOf({ name, environment, rest }: FleetMember): string {
   if (name === undefined) return rest
   return `-${name}-`.replace(`-${environment}-`, '-').slice(1, -1) || name
 }
 
 /** The best comes first. */
-function possibleNames(members: readonly Member[]): readonly string[] {
+function possibleNames(members: readonly FleetMember[]): readonly string[] {
   const named = members.findLast(({ record }) => record) ?? members.at(-1)
   if (named === undefined) return []
   const { record, name = '', rest, folder } = named

@@ -10,7 +10,7 @@ import type { Activity } from './activity.js'
 import { shownValue } from './differences.js'
 import type { Folders } from './folders.js'
 import { switchPositionsMax, switchTextLengthMax } from './limits.js'
-import type { Member } from './members.js'
+import type { FleetMember } from './members.js'
 import type { ServiceSwitch, SwitchPosition } from './types.js'
 
 /** Leaves out the choices that do not touch this service. */
@@ -18,7 +18,7 @@ export function* switchOf(
   { current, access }: Folders,
   { ends }: Activity,
   { name, state, document }: StandingView,
-  { reads, targets }: Member,
+  { reads, targets }: FleetMember,
 ): Steps<ServiceSwitch> {
   const isOwn = ({ path }: { readonly path: Path }): boolean =>
     reads.some((read) => covers(read, path)) ||

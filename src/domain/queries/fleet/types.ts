@@ -1,5 +1,5 @@
 /** The view of services (docs/guides/on-call.md#see-all-services). A node makes it, and the terminal and the page render it. */
-import type { Hex16, Id, Ms, Path, UnitProblemKind } from '../../../core/approval/index.js'
+import type { Hex16, Id, Ms, Path, ReplicaProblemKind } from '../../../core/approval/index.js'
 import type { EndView, RolloutSummary, StandingView } from '../views.js'
 
 /** docs/reference/services.md#health explains each state. */
@@ -20,8 +20,8 @@ export type ServiceHealth =
  * nothing yet. `unknown`: its edge or node is silent. `unreporting`: it only reads. `drifted`: its files were edited.
  * `unready`: its health check has not passed since its restart or reload, and it still has time.
  */
-export type UnitState =
-  | UnitProblemKind
+export type ReplicaState =
+  | ReplicaProblemKind
   | 'unknown'
   | 'drifted'
   | 'behind'
@@ -43,13 +43,13 @@ export interface ServiceUpdate extends NamedChange {
 }
 
 export interface UpdateProgress extends ServiceUpdate {
-  /** The units that have these values. */
+  /** The replicas that have these values. */
   readonly units: number
-  /** The units that read one of their paths. */
+  /** The replicas that read one of their paths. */
   readonly readers: number
 }
 
-/** A default prefix of the service, and the number of its units that were started without it. */
+/** A default prefix of the service, and the number of its replicas that were started without it. */
 export interface UnreadPrefix {
   readonly prefix: string
   readonly units: number
@@ -67,7 +67,7 @@ export interface ServiceDeployment {
   readonly changeId: Hex16
 }
 
-/** The image or version that a unit says it runs. It has a name, a digest, or both. */
+/** The image or version that a replica says it runs. It has a name, a digest, or both. */
 export interface ReportedArtifact {
   /** Any text. It is empty for a bare digest. */
   readonly name: string
@@ -85,10 +85,10 @@ export interface RunningArtifact extends ReportedArtifact {
   readonly target?: string
 }
 
-/** What the units of a cell say they run. Those that are silent or have left do not count. */
+/** What the replicas of a cell say they run. Those that are silent or have left do not count. */
 export interface RunningArtifacts {
   readonly units: number
-  /** The units that name no artifact. */
+  /** The replicas that name no artifact. */
   readonly unreported: number
   /** Those that differ from the approvals come first. `total` counts them all. */
   readonly listed: readonly RunningArtifact[]
@@ -96,18 +96,18 @@ export interface RunningArtifacts {
 }
 
 /** A set of values, named after the newest write in it. `changeId` is empty for values from genesis, and for none. */
-export interface Configuration extends ServiceUpdate {
+export interface FleetConfiguration extends ServiceUpdate {
   /** Some earlier changes that are left out, because they are held back or their stages have not come. */
   readonly without: readonly Hex16[]
   /** True if these are the newest approved values. */
   readonly isLatest: boolean
-  /** True if the files with these values were edited or deleted on the unit. */
+  /** True if the files with these values were edited or deleted on the replica. */
   readonly isDrifted?: boolean
-  /** True if the unit, or one of the units, has written files with these values, which its program may not have loaded. */
+  /** True if the replica, or one of the replicas, has written files with these values, which its program may not have loaded. */
   readonly isOnlyWritten?: boolean
 }
 
-export interface RunningConfiguration extends Configuration {
+export interface RunningConfiguration extends FleetConfiguration {
   readonly units: number
 }
 
@@ -160,7 +160,7 @@ export interface SourceComparison {
 export interface ServiceCell {
   /** Empty if its folder names no environment. */
   readonly environment: string
-  /** The name under which it has joined or is described. Absent if it is known only by its units. */
+  /** The name under which it has joined or is described. Absent if it is known only by its replicas. */
   readonly record?: Id
   /** Its own prefix, or the path of its release. Empty if it reads nothing. */
   readonly folder: string
@@ -169,17 +169,17 @@ export interface ServiceCell {
   readonly health: ServiceHealth
   /** `errors` or `slowness`, if its requests have been surely worse since a recent change. */
   readonly requestHarm?: string
-  /** The units that report. Those that only read are counted in `states` alone. */
+  /** The replicas that report. Those that only read are counted in `states` alone. */
   readonly units: number
-  readonly states: Readonly<Partial<Record<UnitState, number>>>
-  /** The units by the values that they run, newest first. */
+  readonly states: Readonly<Partial<Record<ReplicaState, number>>>
+  /** The replicas by the values that they run, newest first. */
   readonly running: readonly RunningConfiguration[]
-  /** The updates that some unit lacks, newest first. If none lacks any, it has the newest one. */
+  /** The updates that some replica lacks, newest first. If none lacks any, it has the newest one. */
   readonly updates?: readonly UpdateProgress[]
   readonly unread?: readonly UnreadPrefix[]
   /** The newest approved version of each artifact, and a newer one whose approval is gone. */
   readonly deployments?: readonly ServiceDeployment[]
-  /** Absent if no unit names one, or if the caller may not read all of its folder and its targets. */
+  /** Absent if no replica names one, or if the caller may not read all of its folder and its targets. */
   readonly artifacts?: RunningArtifacts
   readonly rollouts: readonly ServiceRollout[]
   readonly waiting: readonly ServiceWait[]
@@ -212,19 +212,19 @@ export interface ServiceList {
   readonly total: number
 }
 
-export interface ServiceUnit {
+export interface ServiceReplica {
   readonly unit: string
   readonly environment: string
   /** The person or service whose key it uses. */
   readonly person: Id
   /** The edge or node that reports for it. */
   readonly via?: Id
-  readonly state: UnitState
+  readonly state: ReplicaState
   /** When its problem began. Without one, when the node first heard this run. */
   readonly since: Ms
   readonly why?: string
   /** Absent if it runs nothing, or does not say what. */
-  readonly runs?: Configuration
+  readonly runs?: FleetConfiguration
   /** The newest updates that it does not have. `lacksTotal` counts them all. */
   readonly lacks?: readonly ServiceUpdate[]
   readonly lacksTotal?: number
@@ -248,14 +248,14 @@ export interface SettingDifference {
 export interface ServiceQuery {
   /** The name of a row, or of one of its records. */
   readonly name: string
-  /** Only the units whose names contain this text are listed. */
+  /** Only the replicas whose names contain this text are listed. */
   readonly unit?: string
 }
 
 export interface ServiceDetail extends ServiceRow {
   /** Trouble first. */
-  readonly units: readonly ServiceUnit[]
-  /** The number of all units that match the query. */
+  readonly units: readonly ServiceReplica[]
+  /** The number of all replicas that match the query. */
   readonly unitsTotal: number
   /** The first of each environment, by path. `source` of its cell counts them all. */
   readonly differences: readonly SettingDifference[]

@@ -1,56 +1,61 @@
-/** Says what each unit of a service runs, and groups the units by that. */
+/** Says what each replica of a service runs, and groups the replicas by that. */
 import { eachInSteps } from '../../../base/lists-in-steps.js'
 import { covers } from '../../../base/prefixes.js'
 import type { Steps } from '../../../base/steps.js'
-import { driftedSince, shownProblemOf, whyUnready, type KnownUnit } from '../../rollouts/index.js'
+import {
+  driftedSince,
+  shownProblemOf,
+  whyUnready,
+  type KnownReplica,
+} from '../../rollouts/index.js'
 import type { ReadFilter } from '../access/read-filter.js'
-import type { Configurations, UnitValues } from './configurations.js'
-import { unitStateOf } from './health.js'
+import type { Configurations, ReplicaValues } from './configurations.js'
+import { replicaStateOf } from './health.js'
 import { leftOutNamedMax } from './limits.js'
 import type {
   RunningConfiguration,
   ServiceCell,
-  ServiceUnit,
-  UnitState,
+  ServiceReplica,
+  ReplicaState,
   UnreadPrefix,
 } from './types.js'
-import { updatesIn, type UnitWithValues } from './updates.js'
+import { updatesIn, type ReplicaWithValues } from './updates.js'
 
-/** The units with equal values. They are named after the newest write that any of them has. */
+/** The replicas with equal values. They are named after the newest write that any of them has. */
 interface Group {
-  values: UnitValues
+  values: ReplicaValues
   units: number
   isOnlyWritten?: boolean
 }
 
-export interface CountedUnit extends UnitWithValues {
+export interface CountedReplica extends ReplicaWithValues {
   readonly unread: readonly string[]
-  readonly state: UnitState
+  readonly state: ReplicaState
   readonly group: Group | undefined
 }
 
 export interface Census extends Pick<ServiceCell, 'states'> {
-  readonly units: readonly CountedUnit[]
+  readonly units: readonly CountedReplica[]
   readonly running: readonly RunningConfiguration[]
   readonly unread: readonly UnreadPrefix[]
 }
 
-export function* countUnits(
-  all: readonly KnownUnit[],
+export function* countReplicas(
+  all: readonly KnownReplica[],
   configurations: Configurations,
   defaultPrefixes: readonly string[],
 ): Steps<Census> {
   const unreadBy = yield* findUnread(all, defaultPrefixes)
   const groups = new Map<string, Group>()
-  const states: Partial<Record<UnitState, number>> = {}
-  const units: CountedUnit[] = []
+  const states: Partial<Record<ReplicaState, number>> = {}
+  const units: CountedReplica[] = []
   for (const unit of yield* withoutRepeats(all)) {
     const isRunning = unit.presence !== 'unreporting' && unit.revision > 0
     const values = isRunning ? yield* configurations.running(unit) : undefined
     const isBehind =
       values !== undefined && values.fingerprint !== (yield* configurations.due(unit)).fingerprint
     const unread = isRunning ? unreadBy(unit) : []
-    const state = unitStateOf(unit, isBehind || unread.length > 0)
+    const state = replicaStateOf(unit, isBehind || unread.length > 0)
     states[state] = (states[state] ?? 0) + 1
     const group = values && join(groups, withDrift(values, unit))
     if (group && unit.isOnlyWritten === true) group.isOnlyWritten = true
@@ -65,11 +70,11 @@ export function* countUnits(
   return { units, states, running, unread }
 }
 
-/** A unit that takes only single paths has chosen them. One that opens each prefix by itself sends a report for each. */
+/** A replica that takes only single paths has chosen them. One that opens each prefix by itself sends a report for each. */
 function* findUnread(
-  all: readonly KnownUnit[],
+  all: readonly KnownReplica[],
   [own, ...shared]: readonly string[],
-): Steps<(unit: KnownUnit) => readonly string[]> {
+): Steps<(replica: KnownReplica) => readonly string[]> {
   if (own === undefined) return () => []
   const read = new Set<string>()
   yield* eachInSteps(all, ({ unit, reads }) => {
@@ -81,19 +86,19 @@ function* findUnread(
     reads.includes(own) ? shared.filter((prefix) => !read.has(`${prefix} ${unit}`)) : []
 }
 
-const newestFirst = (a: UnitValues, b: UnitValues): number =>
+const newestFirst = (a: ReplicaValues, b: ReplicaValues): number =>
   Number(b.configuration.isLatest) - Number(a.configuration.isLatest) ||
   Number(isDrifted(a)) - Number(isDrifted(b)) ||
   b.revision - a.revision
 
-const isDrifted = ({ configuration }: UnitValues): boolean => configuration.isDrifted === true
+const isDrifted = ({ configuration }: ReplicaValues): boolean => configuration.isDrifted === true
 
-function withDrift(values: UnitValues, unit: KnownUnit): UnitValues {
-  if (driftedSince(unit) === undefined) return values
+function withDrift(values: ReplicaValues, replica: KnownReplica): ReplicaValues {
+  if (driftedSince(replica) === undefined) return values
   return { ...values, configuration: { ...values.configuration, isDrifted: true } }
 }
 
-function join(groups: Map<string, Group>, values: UnitValues): Group {
+function join(groups: Map<string, Group>, values: ReplicaValues): Group {
   const key = [values.fingerprint, isDrifted(values)].join()
   const group = groups.get(key) ?? { values, units: 0 }
   if (values.revision > group.values.revision) group.values = values
@@ -102,12 +107,12 @@ function join(groups: Map<string, Group>, values: UnitValues): Group {
   return group
 }
 
-/** The registry may list a unit once for each signer that reports it. A problem counts if any of them reports it. */
-function* withoutRepeats(units: readonly KnownUnit[]): Steps<Iterable<KnownUnit>> {
-  const distinct = new Map<string, KnownUnit>()
-  yield* eachInSteps(units, (unit) => {
-    const key = `${unit.person} ${unit.reads.join(' ')}\n${unit.unit}`
-    if (distinct.get(key)?.problem === undefined) distinct.set(key, unit)
+/** The registry may list a replica once for each signer that reports it. A problem counts if any of them reports it. */
+function* withoutRepeats(replicas: readonly KnownReplica[]): Steps<Iterable<KnownReplica>> {
+  const distinct = new Map<string, KnownReplica>()
+  yield* eachInSteps(replicas, (replica) => {
+    const key = `${replica.person} ${replica.reads.join(' ')}\n${replica.unit}`
+    if (distinct.get(key)?.problem === undefined) distinct.set(key, replica)
   })
   return distinct.values()
 }
@@ -122,21 +127,21 @@ const driftedNote =
 const unreadNote =
   'Restart it. If its command, plan or code names its prefixes, first add the missing one there.'
 
-function noteOn(unit: KnownUnit, unread: readonly string[]): string {
-  if (unit.comparison?.kind === 'earlier') return comparingNote
-  if (driftedSince(unit) !== undefined) return driftedNote
+function noteOn(replica: KnownReplica, unread: readonly string[]): string {
+  if (replica.comparison?.kind === 'earlier') return comparingNote
+  if (driftedSince(replica) !== undefined) return driftedNote
   if (unread.length > 0) return unreadNote
-  return unit.isOnlySignalled === true ? signalledNote : ''
+  return replica.isOnlySignalled === true ? signalledNote : ''
 }
 
-export function showUnit(
-  { unit: known, state, group, values, unread }: CountedUnit,
+export function showReplica(
+  { unit: known, state, group, values, unread }: CountedReplica,
   environment: string,
   access: ReadFilter,
-): ServiceUnit {
+): ServiceReplica {
   const { unit, person, signer, reads, heardAt, startedAt } = known
   const problem = shownProblemOf(known)
-  // A reason may quote any value that its unit reads.
+  // A reason may quote any value that its replica reads.
   const reason = reads.every(access.seesAllOf) ? (problem?.why ?? whyUnready(known)) : undefined
   const why = reason ?? noteOn(known, unread)
   const lacks = updatesIn(values?.lacks ?? [])

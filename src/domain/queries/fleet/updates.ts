@@ -1,36 +1,36 @@
-/** Counts how many units have each change, which is what an operator asks. */
+/** Counts how many replicas have each change, which is what an operator asks. */
 import { eachInSteps, groupInSteps, sortInSteps } from '../../../base/lists-in-steps.js'
 import { covers } from '../../../base/prefixes.js'
 import type { Steps } from '../../../base/steps.js'
-import type { KnownUnit } from '../../rollouts/index.js'
-import type { UnitValues } from './configurations.js'
-import type { Folder, Written } from './folders.js'
+import type { KnownReplica } from '../../rollouts/index.js'
+import type { ReplicaValues } from './configurations.js'
+import type { FleetFolder, WrittenFolder } from './folders.js'
 import type { ServiceUpdate, UpdateProgress } from './types.js'
 
-export interface UnitWithValues {
-  readonly unit: KnownUnit
+export interface ReplicaWithValues {
+  readonly unit: KnownReplica
   /** Undefined if it runs nothing, or does not say what. */
-  readonly values: UnitValues | undefined
+  readonly values: ReplicaValues | undefined
 }
 
 interface Update {
-  readonly first: Written
+  readonly first: WrittenFolder
   /** A change has a write in each prefix that it touches. */
-  readonly writes: Set<Written>
+  readonly writes: Set<WrittenFolder>
   lacking: number
 }
 
 const keyOf = ({ changeId, of }: ServiceUpdate): string => `${of} ${changeId}`
-const nameOf = ({ changeId, title, of }: Written): ServiceUpdate => ({ changeId, title, of })
+const nameOf = ({ changeId, title, of }: WrittenFolder): ServiceUpdate => ({ changeId, title, of })
 
 /** Newest first. */
-export function updatesIn(writes: Folder): readonly ServiceUpdate[] {
+export function updatesIn(writes: FleetFolder): readonly ServiceUpdate[] {
   const sorted = writes.toSorted((a, b) => b.revision - a.revision)
   return [...new Map(sorted.map((one) => [keyOf(one), nameOf(one)])).values()]
 }
 
 export function* countUpdates(
-  all: readonly UnitWithValues[],
+  all: readonly ReplicaWithValues[],
   itemsMax: number,
 ): Steps<{ readonly listed: readonly UpdateProgress[]; readonly total: number }> {
   const reporting = all.filter(({ unit }) => unit.presence !== 'unreporting')
@@ -42,11 +42,11 @@ export function* countUpdates(
   for (const { first, writes, lacking } of updates.slice(0, itemsMax)) {
     const paths = [...new Set([...writes].flatMap((written) => written.paths))]
     let [readers, running] = [0, 0]
-    yield* eachInSteps(alike.values(), (units) => {
-      const [one] = units
+    yield* eachInSteps(alike.values(), (replicas) => {
+      const [one] = replicas
       if (!one?.unit.reads.some((read) => paths.some((path) => covers(read, path)))) return
-      readers += units.length
-      if (one.values !== undefined) running += units.length
+      readers += replicas.length
+      if (one.values !== undefined) running += replicas.length
     })
     listed.push({ ...nameOf(first), units: running - lacking, readers })
     yield 0
@@ -54,11 +54,11 @@ export function* countUpdates(
   return { listed, total: updates.length }
 }
 
-/** Returns those that some unit lacks, newest first, or else the newest of all. */
-function* findUpdates(units: readonly UnitWithValues[]): Steps<readonly Update[]> {
+/** Returns those that some replica lacks, newest first, or else the newest of all. */
+function* findUpdates(replicas: readonly ReplicaWithValues[]): Steps<readonly Update[]> {
   const lacked = new Map<string, Update>()
   const newest = new Map<string, Update>()
-  for (const [values, { length }] of yield* groupInSteps(units, (one) => one.values)) {
+  for (const [values, { length }] of yield* groupInSteps(replicas, (one) => one.values)) {
     if (values?.newest !== undefined) note(newest, values.newest)
     const own = new Set<Update>()
     yield* eachInSteps(values?.lacks ?? [], (written) => own.add(note(lacked, written)))
@@ -70,7 +70,7 @@ function* findUpdates(units: readonly UnitWithValues[]): Steps<readonly Update[]
   return lacked.size > 0 ? sorted : sorted.slice(0, 1)
 }
 
-function note(updates: Map<string, Update>, written: Written): Update {
+function note(updates: Map<string, Update>, written: WrittenFolder): Update {
   const update = updates.get(keyOf(written)) ?? { first: written, writes: new Set(), lacking: 0 }
   update.writes.add(written)
   updates.set(keyOf(written), update)

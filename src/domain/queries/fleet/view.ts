@@ -1,8 +1,8 @@
-/** Makes the view of services from the state, and from what one node has heard of units. */
+/** Makes the view of services from the state, and from what one node has heard of replicas. */
 import { deploymentsPrefix, type Ms } from '../../../core/approval/index.js'
 import { eachInSteps, sortInSteps } from '../../../base/lists-in-steps.js'
 import { mapInSteps, type Steps } from '../../../base/steps.js'
-import type { KnownUnit } from '../../rollouts/index.js'
+import type { KnownReplica } from '../../rollouts/index.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import type { ReadFilter } from '../access/read-filter.js'
@@ -15,10 +15,10 @@ import { listDeployments } from './deployments.js'
 import { compareSettings, type SharedSides, listDifferences } from './differences.js'
 import { Environments } from '../../environments/index.js'
 import { Folders } from './folders.js'
-import { healthOf, healthOrder, overallHealthOf, unitStateOrder } from './health.js'
-import { cellItemsMax, serviceItemsMax, serviceListBytesMax, serviceUnitsMax } from './limits.js'
-import { findMembers, type Member } from './members.js'
-import { rowsOf, type Row } from './rows.js'
+import { healthOf, healthOrder, overallHealthOf, replicaStateOrder } from './health.js'
+import { cellItemsMax, serviceItemsMax, serviceListBytesMax, serviceReplicasMax } from './limits.js'
+import { findMembers, type FleetMember } from './members.js'
+import { rowsOf, type FleetRow } from './rows.js'
 import { switchOf } from './switches.js'
 import type {
   ServiceCell,
@@ -30,14 +30,14 @@ import type {
   SettingDifference,
   SourceComparison,
 } from './types.js'
-import { countUnits, showUnit, type CountedUnit } from './units.js'
+import { countReplicas, showReplica, type CountedReplica } from './units.js'
 import { countUpdates } from './updates.js'
 
 export interface FleetInput {
-  readonly units: readonly KnownUnit[]
-  /** False while the node may not have heard all units yet. */
+  readonly units: readonly KnownReplica[]
+  /** False while the node may not have heard all replicas yet. */
   readonly isComplete: boolean
-  readonly requestHarmOf?: (unit: KnownUnit) => string | undefined
+  readonly requestHarmOf?: (replica: KnownReplica) => string | undefined
   /** The standing approvals, as the caller may see them. */
   readonly standing: readonly StandingView[]
   readonly nowMs: Ms
@@ -51,7 +51,7 @@ export type FoundService = ServiceDetail | { readonly names: readonly string[] }
 interface Scene {
   readonly folders: Folders
   readonly environments: Environments
-  readonly rows: readonly Row[]
+  readonly rows: readonly FleetRow[]
   readonly activity: Activity
   readonly configurations: Configurations
   readonly isComplete: boolean
@@ -90,7 +90,7 @@ export function* serviceDetail(
   )
   if (row === undefined) return { names: scene.rows.map((one) => one.name) }
   const cells: ServiceCell[] = []
-  const matching: (readonly [CountedUnit, Member])[] = []
+  const matching: (readonly [CountedReplica, FleetMember])[] = []
   let differences: readonly SettingDifference[] = []
   for (const member of row.members) {
     const { cell, units } = yield* cellOf(scene, row, member, serviceItemsMax)
@@ -101,11 +101,11 @@ export function* serviceDetail(
       if (one.unit.unit.includes(wanted)) matching.push([one, member])
     })
   }
-  const sorted = yield* sortInSteps(matching, ([a], [b]) => worstUnitFirst(a, b))
-  const units = yield* mapInSteps(sorted.slice(0, serviceUnitsMax), ([one, member]) => {
+  const sorted = yield* sortInSteps(matching, ([a], [b]) => worstReplicaFirst(a, b))
+  const units = yield* mapInSteps(sorted.slice(0, serviceReplicasMax), ([one, member]) => {
     const { access } = scene.folders
     const artifact = seesArtifacts(access, member) ? artifactOf(one.unit) : undefined
-    return { ...showUnit(one, member.environment, access), ...(artifact && { artifact }) }
+    return { ...showReplica(one, member.environment, access), ...(artifact && { artifact }) }
   })
   return { ...withHealth(row, cells), units, unitsTotal: matching.length, differences }
 }
@@ -125,10 +125,10 @@ function* sceneOf(current: () => ReadContext, input: FleetInput): Steps<Scene> {
 
 function* cellOf(
   scene: Scene,
-  row: Row,
-  member: Member,
+  row: FleetRow,
+  member: FleetMember,
   itemsMax: number,
-): Steps<{ readonly cell: ServiceCell; readonly units: readonly CountedUnit[] }> {
+): Steps<{ readonly cell: ServiceCell; readonly units: readonly CountedReplica[] }> {
   const { folders, configurations } = scene
   const { environment, record, folder, reads } = member
   const { mayWatch, seesAllOf, titled } = folders.access
@@ -136,7 +136,7 @@ function* cellOf(
   const isRestricted =
     isPartial && !seesAllOf(folder) && (yield* folders.visible(folder)).length === 0
   const prefixes = record?.defaultPrefixes?.filter((one, at) => at === 0 || mayWatch(one)) ?? []
-  const census = yield* countUnits(isRestricted ? [] : member.units, configurations, prefixes)
+  const census = yield* countReplicas(isRestricted ? [] : member.units, configurations, prefixes)
   const { states, running, unread } = census
   const units = census.units.length - (states.unreporting ?? 0)
   const updates = yield* countUpdates(census.units, itemsMax)
@@ -177,7 +177,7 @@ function* cellOf(
   return { cell, units: census.units }
 }
 
-const placesOf = ({ reads, targets }: Member): readonly string[] => [...reads, ...targets]
+const placesOf = ({ reads, targets }: FleetMember): readonly string[] => [...reads, ...targets]
 
 interface CellActivity extends Pick<
   ServiceCell,
@@ -186,10 +186,10 @@ interface CellActivity extends Pick<
   readonly counts: Omit<ServiceCell['counts'], 'running' | 'updates'>
 }
 
-/** Returns the part of a cell that does not depend on its units. */
+/** Returns the part of a cell that does not depend on its replicas. */
 function* activityOf(
   { folders, activity }: Scene,
-  member: Member,
+  member: FleetMember,
   itemsMax: number,
 ): Steps<CellActivity> {
   const places = placesOf(member)
@@ -228,8 +228,8 @@ function* activityOf(
 /** Without a rule, the source is the environment to the left in the row. */
 function* compareWithSource(
   { environments, folders }: Scene,
-  { members }: Row,
-  member: Member,
+  { members }: FleetRow,
+  member: FleetMember,
 ): Steps<SourceComparison | undefined> {
   const { folder: to } = member
   const from = environments.sourceOf(to) ?? members[members.indexOf(member) - 1]?.folder
@@ -247,7 +247,7 @@ function* compareWithSource(
 
 /** If no service has joined for one side, its prefixes are unknown, and only the two folders are compared. */
 function sharedSides(
-  members: readonly Member[],
+  members: readonly FleetMember[],
   from: string | undefined,
   to: string,
 ): SharedSides {
@@ -261,7 +261,7 @@ function sharedSides(
   return source && target ? { from: source, to: target } : { from: [], to: [] }
 }
 
-const withHealth = ({ name }: Row, cells: readonly ServiceCell[]): ServiceRow => ({
+const withHealth = ({ name }: FleetRow, cells: readonly ServiceCell[]): ServiceRow => ({
   name,
   health: overallHealthOf(cells),
   cells,
@@ -270,6 +270,6 @@ const withHealth = ({ name }: Row, cells: readonly ServiceCell[]): ServiceRow =>
 const troubleFirst = (a: ServiceRow, b: ServiceRow): number =>
   healthOrder.indexOf(a.health) - healthOrder.indexOf(b.health) || compareCodeUnits(a.name, b.name)
 
-const worstUnitFirst = (a: CountedUnit, b: CountedUnit): number =>
-  unitStateOrder.indexOf(a.state) - unitStateOrder.indexOf(b.state) ||
+const worstReplicaFirst = (a: CountedReplica, b: CountedReplica): number =>
+  replicaStateOrder.indexOf(a.state) - replicaStateOrder.indexOf(b.state) ||
   compareCodeUnits(a.unit.unit, b.unit.unit)

@@ -4,7 +4,7 @@ import { triggerText } from '../../wording/index.js'
 import { shortId } from '../../../base/short-id.js'
 import {
   epochStartIndex,
-  unitReportsTrigger,
+  replicaReportsTrigger,
   type Hex16,
   type Id,
   type Ms,
@@ -40,14 +40,14 @@ export interface IncidentSummary {
   readonly timeToDetectMs?: Ms
   /**
    * Measured from the first harm, or else from `detectedAt`, to the rollback in the log. It says nothing of the
-   * units. Absent while the change is active, and from feature level 13 if no time was measured.
+   * replicas. Absent while the change is active, and from feature level 13 if no time was measured.
    */
   readonly timeToRestoreMs?: Ms
-  /** When a majority of the nodes saw the units healthy again, by their clocks. Absent if they knew none. */
+  /** When a majority of the nodes saw the replicas healthy again, by their clocks. Absent if they knew none. */
   readonly recoveredAt?: Ms
   /** Measured from the first harm, or else from the activation, to `recoveredAt`. */
   readonly timeToRecoverMs?: Ms
-  /** Its units still fail, or it is rolled back and the reports that its rules ask for show no recovery yet. */
+  /** Its replicas still fail, or it is rolled back and the reports that its rules ask for show no recovery yet. */
   readonly awaitsRecovery?: boolean
   /**
    * `rollback`, `change`, `emergency`, `other-rollback`, `units` or `loss` (docs/reference/detectors.md#what-ended-it). Absent if no
@@ -56,7 +56,7 @@ export interface IncidentSummary {
   readonly endedBy?: string
   /** The change that `change`, `emergency` and `other-rollback` refer to. */
   readonly endedByChange?: Hex16
-  /** With which values units began to fail: `change`, `rollback` or `both`. */
+  /** With which values replicas began to fail: `change`, `rollback` or `both`. */
   readonly failedWith?: string
 }
 
@@ -143,8 +143,8 @@ export function describeTimeline(incident: TimelineFacts): readonly TimelineLine
         (what === 'asked' || what === 'rolled-back') &&
         at + lagMsMax >= firstBadAt),
   )
-  const isOfUnits = trigger === undefined || trigger === unitReportsTrigger
-  const text = isOfUnits ? 'the first replica shows harm' : `${trigger} goes bad`
+  const isOfReplicas = trigger === undefined || trigger === replicaReportsTrigger
+  const text = isOfReplicas ? 'the first replica shows harm' : `${trigger} goes bad`
   const began = { at: firstBadAt, what: 'went-bad', text } as const
   if (after < 0) return [...lines, began]
   const later = lines.slice(after).map((line) => ({

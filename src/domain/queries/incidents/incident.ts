@@ -122,7 +122,7 @@ function summaryOf(
   return firstBadAt === undefined ? summary : { ...summary, ...timesFrom(firstBadAt, summary) }
 }
 
-/** If no detector blamed the change, only the tallies of the recovery tell when its units began to fail. */
+/** If no detector blamed the change, only the tallies of the recovery tell when its replicas began to fail. */
 function firstHarmOf(
   { recovery }: ChangeRow,
   { at }: Activation,
@@ -159,7 +159,7 @@ function recoveryOf(
   }: { readonly firstBadAt: Ms | undefined; readonly endedAt: Ms | undefined },
 ): Pick<IncidentSummary, 'recoveredAt' | 'timeToRecoverMs' | 'awaitsRecovery'> {
   if (recovery === undefined) return reports === undefined ? {} : { awaitsRecovery: true }
-  // The nodes knew no unit that had the change, so they saw none recover.
+  // The nodes knew no replica that had the change, so they saw none recover.
   if (recovery.counts.reached === 0) return {}
   const recoveredAt = Math.max(endedAt, Math.min(recovery.since, recovery.at + lagMsMax))
   const from = Math.max(at, firstBadAt ?? at)

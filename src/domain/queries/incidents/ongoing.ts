@@ -8,7 +8,7 @@ export interface OngoingIncident {
   readonly state: string
   /** The first harm. */
   readonly since: Ms
-  /** The units that read its paths and report a problem. */
+  /** The replicas that read its paths and report a problem. */
   readonly failing: number
   /** Those that have stopped reporting. */
   readonly silent: number

@@ -43,7 +43,7 @@ export interface LiveChange {
   readonly until?: Ms
   /** True if its rules let detectors freeze their paths when it cannot be rolled back. */
   readonly mayFreeze: boolean
-  /** From feature level 13: the change that has since written all its paths, and has reached all units. */
+  /** From feature level 13: the change that has since written all its paths, and has reached all replicas. */
   readonly replacedBy?: Hex16
   /** For a staged change: its stages, and when each began. */
   readonly rollout?: {

@@ -254,7 +254,7 @@ function* stagesBefore(current: Current, end: Revision, { access, prefix = '/' }
     const { changeId, stage, index, at } = start
     const event = (): TimelineEvent | undefined => {
       const change = visibleChange(current(), changeId, access)
-      // The index also has each selection of more units within a stage.
+      // The index also has each selection of more replicas within a stage.
       if (change?.rollout?.moves[stage]?.index !== index) return undefined
       if (!writesUnder(current(), change.activation, prefix)) return undefined
       const position = { number: stage + 1, of: change.rollout.stages }

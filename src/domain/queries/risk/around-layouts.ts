@@ -1,8 +1,8 @@
 /** Reads the layouts over a change and the settings that they may move, for the change and for its rollback plan. */
 import { isLayoutPath, type Path } from '../../../core/approval/index.js'
 import type { Steps } from '../../../base/steps.js'
-import { knownValueOf, readAround, type Question } from '../../layouts/index.js'
-import { weightOf, type Edit, type Subject } from '../../risk/index.js'
+import { knownValueOf, readAround, type LayoutQuestion } from '../../layouts/index.js'
+import { weightOf, type RiskEdit, type Subject } from '../../risk/index.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { State } from '../../../core/state-machine/state/state.js'
 import type { ReadFilter } from '../access/read-filter.js'
@@ -14,8 +14,8 @@ const weightMax = 2_000_000
 /** A restricted value is not read, because a mark for one text would confirm a guess at it. */
 export function* aroundLayouts(
   state: State,
-  edits: readonly Edit[],
-  planned: readonly Edit[],
+  edits: readonly RiskEdit[],
+  planned: readonly RiskEdit[],
   filter: ReadFilter,
 ): Steps<Pick<Subject, 'around'>> {
   const around = { values: new Map<Path, Json>(), isPartial: false }
@@ -29,7 +29,7 @@ export function* aroundLayouts(
   }
   return [...around.values.keys(), ...written.keys()].some(isLayoutPath) ? { around } : {}
 
-  function* answer(question: Question): Steps<ReadonlyMap<Path, Json>> {
+  function* answer(question: LayoutQuestion): Steps<ReadonlyMap<Path, Json>> {
     const paths =
       'paths' in question
         ? question.paths

@@ -61,7 +61,7 @@ import { lastingWrites, type LastingWrite } from './lasting-writes.js'
 export interface ReaderRights {
   readonly services: ReadonlyMap<Id, ServiceRecord>
   person(id: Id): Person | undefined
-  /** Trial keys are left out, because no unit can run with one. */
+  /** Trial keys are left out, because no replica can run with one. */
   activeKeysOf(id: Id): readonly Hex32[]
   restrictionsAgainst(person: Id | null): readonly Restriction[]
 }
@@ -262,7 +262,7 @@ const locksOut = (op: Op): boolean =>
 const byName = (records: readonly ServiceRecord[]): ReaderRights['services'] =>
   new Map(records.map((record) => [record.name, record]))
 
-const isKeyOfUnits = (key: PersonKey | undefined, owner: Person | undefined): boolean =>
+const isKeyOfReplicas = (key: PersonKey | undefined, owner: Person | undefined): boolean =>
   key?.status === 'active' && !isTrialKey(key, owner)
 
 function rightsNow(state: State): ReaderRights {
@@ -272,7 +272,7 @@ function rightsNow(state: State): ReaderRights {
     person: (id) => governance.person(id),
     activeKeysOf: (id) =>
       [...governance.keysOf(id)].filter((keyId) =>
-        isKeyOfUnits(governance.key(keyId), governance.person(id)),
+        isKeyOfReplicas(governance.key(keyId), governance.person(id)),
       ),
     restrictionsAgainst: (person) => restrictionsAgainst(governance, person),
   }
@@ -293,7 +293,7 @@ function rightsAfter({ governance }: State, ops: readonly Op[]): ReaderRights | 
     person: (id) => governed.person(id),
     activeKeysOf: (id) =>
       [...governed.keys()]
-        .filter((key) => key.person === id && isKeyOfUnits(key, governed.person(id)))
+        .filter((key) => key.person === id && isKeyOfReplicas(key, governed.person(id)))
         .map(({ keyId }) => keyId),
     restrictionsAgainst: (person) => restrictionsAgainst({ ...governed, readers }, person),
   }

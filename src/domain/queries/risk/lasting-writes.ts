@@ -1,4 +1,4 @@
-/** The recent history of a path as units count it: a change that was rolled back or has ended never happened. */
+/** The recent history of a path as replicas count it: a change that was rolled back or has ended never happened. */
 import type { Path, Revision } from '../../../core/approval/index.js'
 import type { EntryContent } from '../../../core/state-machine/events.js'
 import { writeBefore } from '../../../core/state-machine/rollback/rests-on.js'

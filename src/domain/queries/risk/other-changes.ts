@@ -2,7 +2,7 @@
 import { isOpen, type Hex16, type Path } from '../../../core/approval/index.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import type { Steps } from '../../../base/steps.js'
-import { isSame, weightOfEdit, type BakingChange, type OpenChange } from '../../risk/index.js'
+import { isSame, weightOfEdit, type BakingChange, type OpenRiskChange } from '../../risk/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import { contentAfter, lastWriter, valueIn } from '../../../core/state-machine/state/config-tree.js'
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
@@ -47,9 +47,9 @@ function ancestorsOf(path: Path): readonly Path[] {
 /** Returns the overlapping open changes with those edits, and this change's dependencies, in order of opening. */
 export function* overlappingOpen(
   context: ReadContext,
-  own: Pick<OpenChange, 'changeId' | 'dependsOn' | 'edits'>,
+  own: Pick<OpenRiskChange, 'changeId' | 'dependsOn' | 'edits'>,
   footprint: Footprint,
-): Steps<readonly OpenChange[]> {
+): Steps<readonly OpenRiskChange[]> {
   const { state, reader } = context
   const rows = new Map<Hex16, ChangeRow>()
   const openRow = (id: Hex16): ChangeRow | undefined => {
@@ -73,7 +73,7 @@ export function* overlappingOpen(
   }
   const before = new Map(own.edits.map((edit) => [edit.path, edit.before]))
   const written = new Map(own.edits.map((edit) => [edit.path, edit.after]))
-  const found: OpenChange[] = []
+  const found: OpenRiskChange[] = []
   let left = openWeightMax
   for (const row of [...rows.values()].sort((a, b) => b.openedIndex - a.openedIndex)) {
     // The reader caches what it decodes, so it must only be given a row that is still current.
@@ -113,7 +113,7 @@ function* candidates(state: State, { paths, above }: Footprint): Steps<ReadonlyS
 interface ReadBudget {
   readonly footprint: Footprint
   /** Current values that were already read. */
-  readonly before: ReadonlyMap<Path, OpenChange['edits'][number]['before']>
+  readonly before: ReadonlyMap<Path, OpenRiskChange['edits'][number]['before']>
   readonly room: number
 }
 
@@ -121,7 +121,7 @@ function* readOpen(
   { state, reader }: ReadContext,
   row: ChangeRow,
   { footprint, before, room }: ReadBudget,
-): Steps<OpenChange | undefined> {
+): Steps<OpenRiskChange | undefined> {
   const { changeId, title, revision } = row
   const { detached } = reader.revision(changeId, revision)
   const bytes = detached.reduce((sum, part) => sum + part.length, 0)

@@ -6,8 +6,8 @@ import {
   isSame,
   weightOf,
   weightOfEdit,
-  type Edit,
-  type Outcome,
+  type RiskEdit,
+  type PastOutcome,
   type PastChange,
 } from '../../risk/index.js'
 import type { Json } from '../../../core/signing/index.js'
@@ -148,7 +148,7 @@ function* writersOf(
   state: State,
   paths: ReadonlySet<Path>,
   changes: readonly CachedActivation[],
-): Steps<readonly (readonly [CachedActivation, Outcome])[]> {
+): Steps<readonly (readonly [CachedActivation, PastOutcome])[]> {
   const [oldest] = changes
   if (oldest === undefined) return []
   const since = indexOfActivationRowId(oldest.id)
@@ -160,7 +160,7 @@ function* writersOf(
     }
     yield 0
   }
-  const writers: (readonly [CachedActivation, Outcome])[] = []
+  const writers: (readonly [CachedActivation, PastOutcome])[] = []
   for (const past of changes.toReversed()) {
     if (!revisions.has(indexOfActivationRowId(past.id))) continue
     writers.push([past, yield* outcomeOf(state, past)])
@@ -168,7 +168,11 @@ function* writersOf(
   return writers.sort(([, a], [, b]) => Number(b === 'rolled-back') - Number(a === 'rolled-back'))
 }
 
-function changeOf(past: CachedActivation, edits: readonly Edit[], outcome: Outcome): PastChange {
+function changeOf(
+  past: CachedActivation,
+  edits: readonly RiskEdit[],
+  outcome: PastOutcome,
+): PastChange {
   return { changeId: past.changeId, author: past.author, activatedAt: past.at, edits, outcome }
 }
 
@@ -181,8 +185,8 @@ function* readEdits(
   state: State,
   written: Activation['written'],
   room: number,
-): Steps<{ readonly edits: readonly Edit[]; readonly weight: number }> {
-  const edits: Edit[] = []
+): Steps<{ readonly edits: readonly RiskEdit[]; readonly weight: number }> {
+  const edits: RiskEdit[] = []
   let weight = 0
   for (const { path, modRevision, previousModRevision } of written) {
     if (weight > room) break
@@ -200,7 +204,7 @@ function writtenAt(state: State, path: Path, revision: Revision): Json | undefin
   return valueIn(state.writes.get(writeRowId(path, revision))?.content)
 }
 
-function* outcomeOf(state: State, past: CachedActivation): Steps<Outcome> {
+function* outcomeOf(state: State, past: CachedActivation): Steps<PastOutcome> {
   const { id, isUndone } = past
   if (typeof isUndone === 'string') {
     const next = state.writeIndex.revisionAfter(isUndone, indexOfActivationRowId(id))

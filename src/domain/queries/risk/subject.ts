@@ -9,7 +9,7 @@ import {
   kindOfPath,
   overlay,
   requiredChecks,
-  unitReportsTrigger,
+  replicaReportsTrigger,
   isWithin,
   readSealedFor,
   type Hex16,
@@ -26,10 +26,10 @@ import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
 import {
   configurationOf,
-  type Edit,
+  type RiskEdit,
   type Finding,
   type PastChange,
-  type Plan,
+  type RiskPlan,
   type Subject,
   choicesToTry,
 } from '../../risk/index.js'
@@ -60,7 +60,7 @@ import { findReplaced } from '../../../core/state-machine/stages/replacement.js'
 import { atPath } from '../../../core/approval/forms/path-list.js'
 
 /** A change that was proposed, or is about to be. */
-export interface Proposal {
+export interface RiskProposal {
   readonly changeId: Hex16
   readonly title: string
   readonly author: Id
@@ -68,7 +68,7 @@ export interface Proposal {
   /** The ops of its own rollback plan. */
   readonly planOps: readonly Op[]
   readonly dependsOn: readonly Hex16[]
-  /** The rollout that it replaces. Most units never get those values, so it is compared with the ones before. */
+  /** The rollout that it replaces. Most replicas never get those values, so it is compared with the ones before. */
   readonly replaced?: ChangeRow | undefined
   readonly parts: Parts
   readonly safeguards: Safeguards
@@ -86,7 +86,7 @@ type Safeguards = Pick<
   | 'isBlind'
 >
 
-/** Detectors act only on the triggers of a rollback grant, and only on signals that are defined. */
+/** Detectors act only on the triggers of a rollback grant, and only on metrics that are defined. */
 export function safeguardsOf(
   state: State,
   body: ProposeBody,
@@ -114,7 +114,7 @@ export function safeguardsOf(
     ...(schemas.length > 0 && { fileSchemas: schemas.map(({ name, globs }) => ({ name, globs })) }),
     ...(stages > 1 && { stages }),
     // An author may name this trigger too, but only a rule makes the detectors act on it.
-    ...(terms.reports && triggers.includes(unitReportsTrigger) && { unitReports: true }),
+    ...(terms.reports && triggers.includes(replicaReportsTrigger) && { unitReports: true }),
     ...(countsTier(rules) && { isTierCounted: true }),
     ...(countsTier(rules) && isBlindWrite(state, body) && { isBlind: true }),
     ...(sealsFirstValues(state, body, rules) && { sealsFirstValues: true }),
@@ -148,7 +148,7 @@ function sealsFirstValues(
   )
 }
 
-export function proposalOf({ state, reader }: ReadContext, change: ChangeRow): Proposal {
+export function proposalOf({ state, reader }: ReadContext, change: ChangeRow): RiskProposal {
   const body = reader.body(change)
   const { ops, rollback, dependsOn = [] } = body
   const safeguards = safeguardsOf(state, body, reader.binding(change))
@@ -170,7 +170,7 @@ export function proposalOf({ state, reader }: ReadContext, change: ChangeRow): P
 /** Gives up if a snapshot replaces the state, because the old state's store is then closed. */
 export function* gatherSubject(
   current: () => ReadContext,
-  find: (context: ReadContext) => Proposal | undefined,
+  find: (context: ReadContext) => RiskProposal | undefined,
   undeliverable: readonly Finding[] = [],
 ): Steps<Subject | undefined> {
   const [context, proposal] = yield* paced(() => [current(), find(current())] as const)
@@ -190,7 +190,7 @@ export function* gatherSubject(
  */
 function* subjectOf(
   context: ReadContext,
-  proposal: Proposal,
+  proposal: RiskProposal,
   undeliverable: readonly Finding[],
 ): Steps<Subject | undefined> {
   const { state } = context
@@ -264,7 +264,7 @@ function withoutRedacted(state: State, past: PastChange, filter: ReadFilter): Pa
 }
 
 /** Returns the same object if nothing is hidden, because the analysis thread is sent each past change only once. */
-function withOpenEdits<Change extends Pick<Plan, 'edits'>>(
+function withOpenEdits<Change extends Pick<RiskPlan, 'edits'>>(
   change: Change,
   filter: ReadFilter,
 ): Change {
@@ -273,7 +273,7 @@ function withOpenEdits<Change extends Pick<Plan, 'edits'>>(
   return change.edits.every((edit, at) => edit === edits[at]) ? change : { ...change, edits }
 }
 
-function openPartOf(edit: Edit, filter: ReadFilter): Edit | undefined {
+function openPartOf(edit: RiskEdit, filter: ReadFilter): RiskEdit | undefined {
   const { path } = edit
   if (!filter.sees(path)) return undefined
   const [before, after] = [edit.before, edit.after].map((value) =>
@@ -287,7 +287,7 @@ function sealedAmong(ops: readonly Op[]): Pick<Subject, 'sealed'> {
   return sealed.length === 0 ? {} : { sealed }
 }
 
-function* planOf(context: ReadContext, proposal: Proposal): Steps<Plan> {
+function* planOf(context: ReadContext, proposal: RiskProposal): Steps<RiskPlan> {
   const { ops, planOps } = proposal
   // A path that the plan does not name keeps the change's value.
   const left = new Map([...ops, ...planOps].map((op) => [op.path, op]))
@@ -301,10 +301,10 @@ function* planOf(context: ReadContext, proposal: Proposal): Steps<Plan> {
 function* editsOf(
   state: State,
   ops: readonly Op[],
-  { parts, replaced }: Proposal,
-): Steps<readonly Edit[]> {
+  { parts, replaced }: RiskProposal,
+): Steps<readonly RiskEdit[]> {
   const { written = [] } = state.activationOf(replaced) ?? {}
-  const edits: Edit[] = []
+  const edits: RiskEdit[] = []
   for (const op of ops) {
     // A sealed value cannot be analysed.
     if ('sealed' in op) continue

@@ -8,7 +8,7 @@ import type { Steps } from '../../../base/steps.js'
 import {
   editWeight,
   weightOf,
-  type Edit,
+  type RiskEdit,
   type InputLimit,
   type PastChange,
 } from '../../risk/index.js'
@@ -47,7 +47,7 @@ interface Surroundings {
 /** `edits` are those of the change and of its rollback plan. */
 export function* surroundingsOf(
   state: State,
-  edits: readonly Edit[],
+  edits: readonly RiskEdit[],
   history: readonly PastChange[],
   filter: ReadFilter,
 ): Steps<Surroundings> {
@@ -124,7 +124,7 @@ function* environmentsOf({ writeIndex }: State): Iterable<string> {
 function* amountsOfServices(
   values: Values,
   services: readonly Path[],
-  edits: readonly Edit[],
+  edits: readonly RiskEdit[],
 ): Steps<Iterable<Path>> {
   const described = edits.filter(({ path }) => path.startsWith(servicesPrefix))
   const named = new Set(described.flatMap(({ after }) => pathsIn(after)))
@@ -217,7 +217,7 @@ class Values {
   readonly #filter: ReadFilter
 
   /** The written paths keep the values that their edits name, whatever is applied between two steps. */
-  constructor(state: State, edits: readonly Edit[], filter: ReadFilter) {
+  constructor(state: State, edits: readonly RiskEdit[], filter: ReadFilter) {
     this.#state = state
     this.#filter = filter
     this.#cache = caches.get(state) ?? new StoreCache(cacheBytes)

@@ -13,7 +13,10 @@ import { suspensionText } from '../../wording/index.js'
 import { canonicalText } from '../../../core/signing/index.js'
 import { filterFor } from '../access/state-filters.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
-import { findStanding, type Standing } from '../../../core/state-machine/standing/in-force.js'
+import {
+  findStanding,
+  type StandingInForce,
+} from '../../../core/state-machine/standing/in-force.js'
 
 const writesShown = 3
 const valueColumns = 80
@@ -28,7 +31,7 @@ export function* warnOfSuspension(context: ReadContext, name: Id): Iterable<stri
 }
 
 /** Everybody can read a renewal, so restricted paths are left out. */
-function writesText(context: ReadContext, { document }: Standing, changeId: string): string {
+function writesText(context: ReadContext, { document }: StandingInForce, changeId: string): string {
   const { state, reader } = context
   const change = state.changes.get(changeId)
   const restrictions = restrictionsAgainst(state.governance, everyMember)

@@ -20,7 +20,7 @@ import {
   checkInForce,
   findStanding,
   usesOn,
-  type Standing,
+  type StandingInForce,
 } from '../../../core/state-machine/standing/in-force.js'
 import {
   standingOfChange,
@@ -57,7 +57,7 @@ export function standingWrittenIn(
   return standing && standingView(context, standing, nowMs)
 }
 
-function standingView(context: ReadContext, standing: Standing, nowMs: Ms): StandingView {
+function standingView(context: ReadContext, standing: StandingInForce, nowMs: Ms): StandingView {
   const { governance, logTime } = context.state
   const { name, document, change, activation } = standing
   const { changeId, suspended } = change

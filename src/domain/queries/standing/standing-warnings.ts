@@ -30,7 +30,7 @@ import {
   checkStillApproved,
   findStanding,
   hasEnded,
-  type Standing,
+  type StandingInForce,
 } from '../../../core/state-machine/standing/in-force.js'
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
 import type { State } from '../../../core/state-machine/state/state.js'
@@ -83,7 +83,7 @@ function* warnOfKeptSuspensions(state: State): Iterable<string> {
 }
 
 /** Returns undefined if it needs a renewal anyway. */
-function findUsable(state: State, name: Id): Standing | undefined {
+function findUsable(state: State, name: Id): StandingInForce | undefined {
   const standing = findStanding(state, name)
   if (standing === undefined || standing.document.until <= state.logTime) return undefined
   const { change } = standing
@@ -188,7 +188,7 @@ function* warnOfGovernance(context: ReadContext, change: ChangeRow): Iterable<st
   }
 }
 
-function shiftOf(context: ReadContext, standing: Standing, after: Governed): Shift {
+function shiftOf(context: ReadContext, standing: StandingInForce, after: Governed): Shift {
   const { governance } = context.state
   const { name, document, change } = standing
   const { kind, paths } = change

@@ -22,21 +22,21 @@ import { isRollingOut, stageOf } from '../../../core/state-machine/state/change-
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
 import { filterFor } from '../access/state-filters.js'
 import { findFirstInTime, findFirstMiss, findOpening, outcomeOf } from './timetable.js'
-import type { FrozenSpan, Outcome, Timetable, Wait } from './timetable.js'
+import type { FrozenSpan, TimetableOutcome, Timetable, Wait } from './timetable.js'
 import { partWaitsUntil } from '../../../core/state-machine/services/pending.js'
 
-export interface Forecast {
+export interface TimingForecast {
   readonly table: Timetable
   /** What follows from its approval, or from one right now. */
-  readonly prompt: Outcome
+  readonly prompt: TimetableOutcome
   /** The earliest approval after which it becomes active. Undefined if there is none. */
-  readonly first: Outcome | undefined
+  readonly first: TimetableOutcome | undefined
   /** The earliest approval after `first` that lets it expire. */
-  readonly miss: Outcome | undefined
+  readonly miss: TimetableOutcome | undefined
 }
 
 /** `nowMs` is a wall clock, because the log time of an idle cluster lags behind. */
-export function forecastOf(context: ReadContext, change: ChangeRow, nowMs: Ms): Forecast {
+export function forecastOf(context: ReadContext, change: ChangeRow, nowMs: Ms): TimingForecast {
   const now = Math.max(Math.floor(nowMs), context.state.logTime)
   const table = timetableOf(context, change, { now, ends: new Map([[change.changeId, Infinity]]) })
   const prompt = outcomeOf(table, table.approvedAt ?? now)

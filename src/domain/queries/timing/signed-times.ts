@@ -12,7 +12,7 @@ import { membersOf } from '../../../base/unknown-json.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import { decideGrant } from '../../../core/state-machine/rollback/plan.js'
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
-import { findFrozenSpans, msToLastStage, type Forecast } from './forecast.js'
+import { findFrozenSpans, msToLastStage, type TimingForecast } from './forecast.js'
 
 /** A time this recent stands for "now", as when a pipeline signs what its clock said a moment ago. */
 const recentMs = 10 * 60_000
@@ -20,7 +20,7 @@ const recentMs = 10 * 60_000
 export function warnOfSignedTimes(
   context: ReadContext,
   change: ChangeRow,
-  forecast: Forecast,
+  forecast: TimingForecast,
 ): readonly string[] {
   return [warnOfSchedule, warnOfOpen, warnOfUse, warnOfRollback, warnOfFreezes].flatMap((warn) => [
     ...warn(context, change, forecast),
@@ -30,7 +30,7 @@ export function warnOfSignedTimes(
 function* warnOfSchedule(
   { reader }: ReadContext,
   change: ChangeRow,
-  { table, prompt }: Forecast,
+  { table, prompt }: TimingForecast,
 ): Iterable<string> {
   const { notBefore = Infinity } = reader.body(change).schedule ?? {}
   if (change.state !== 'OPEN' || notBefore > table.now - recentMs) return
@@ -44,7 +44,7 @@ function* warnOfSchedule(
 function* warnOfOpen(
   { reader }: ReadContext,
   change: ChangeRow,
-  { table }: Forecast,
+  { table }: TimingForecast,
 ): Iterable<string> {
   const { open } = reader.body(change)
   const allowedMs = table.approveBy - (change.openFrom ?? table.now)
@@ -59,7 +59,7 @@ function* warnOfOpen(
 function* warnOfUse(
   { reader, constants }: ReadContext,
   change: ChangeRow,
-  { table, first }: Forecast,
+  { table, first }: TimingForecast,
 ): Iterable<string> {
   const { use } = reader.body(change)
   if (use === undefined) return
@@ -80,7 +80,7 @@ function* warnOfUse(
 function* warnOfRollback(
   context: ReadContext,
   change: ChangeRow,
-  { table, first }: Forecast,
+  { table, first }: TimingForecast,
 ): Iterable<string> {
   const body = context.reader.body(change)
   const until = isAbortOnly(body) ? undefined : body.rollback?.until
@@ -104,7 +104,7 @@ function* warnOfRollback(
 function* warnOfFreezes(
   { reader }: ReadContext,
   change: ChangeRow,
-  { first }: Forecast,
+  { first }: TimingForecast,
 ): Iterable<string> {
   if (first === undefined) return
   for (const op of reader.body(change).ops) {

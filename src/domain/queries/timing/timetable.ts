@@ -36,7 +36,7 @@ export interface Timetable {
   readonly expiryAfter: (approvedAt: Ms) => Ms
 }
 
-export interface Outcome {
+export interface TimetableOutcome {
   readonly approvedAt: Ms
   /** When nothing blocks the change any more, whether or not it has expired by then. */
   readonly opensAt: Ms
@@ -46,7 +46,7 @@ export interface Outcome {
   readonly waits: readonly Wait[]
 }
 
-export function outcomeOf(table: Timetable, approvedAt: Ms): Outcome {
+export function outcomeOf(table: Timetable, approvedAt: Ms): TimetableOutcome {
   const from = Math.max(table.now, approvedAt)
   const delay: Wait = { cause: 'delay', until: later(approvedAt, table.delayMs) }
   const own = [...table.waits, delay]
@@ -91,7 +91,10 @@ export function findClosing({ rules, freezes }: Calendar, from: Ms): Ms {
 }
 
 /** Returns the first outcome from this one on that is in time. A later approval helps, because it moves the expiry. */
-export function findFirstInTime(table: Timetable, outcome: Outcome): Outcome | undefined {
+export function findFirstInTime(
+  table: Timetable,
+  outcome: TimetableOutcome,
+): TimetableOutcome | undefined {
   if (outcome.isInTime) return outcome
   if (table.approvedAt !== undefined) return undefined
   let early = outcome.approvedAt
@@ -109,7 +112,10 @@ export function findFirstInTime(table: Timetable, outcome: Outcome): Outcome | u
 const openingsMax = 128
 
 /** Returns the first outcome after one that is in time which is not, although the approval itself would still count. */
-export function findFirstMiss(table: Timetable, inTime: Outcome): Outcome | undefined {
+export function findFirstMiss(
+  table: Timetable,
+  inTime: TimetableOutcome,
+): TimetableOutcome | undefined {
   if (table.approvedAt !== undefined) return undefined
   const lastExpiry = table.expiryAfter(table.approveBy)
   let outcome = inTime

@@ -7,10 +7,10 @@ import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import { deadlineOf } from '../../../core/state-machine/guard.js'
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
 import type { ChangeView, TimingView } from '../views.js'
-import { forecastOf, msToLastStage, type Forecast } from './forecast.js'
+import { forecastOf, msToLastStage, type TimingForecast } from './forecast.js'
 import { warnOfSignedTimes } from './signed-times.js'
 import { findClosing, findFirstInTime, findOpening, outcomeOf } from './timetable.js'
-import type { Outcome, Timetable, Wait } from './timetable.js'
+import type { TimetableOutcome, Timetable, Wait } from './timetable.js'
 
 /** Its warnings also join those of the view, which older programs show too. */
 export function withTiming<View extends Pick<ChangeView, 'timing' | 'warnings'>>(
@@ -26,7 +26,7 @@ export function withTiming<View extends Pick<ChangeView, 'timing' | 'warnings'>>
   return { ...view, timing, warnings: [...timing.warnings, ...(view.warnings ?? [])] }
 }
 
-function timingOf(context: ReadContext, change: ChangeRow, forecast: Forecast): TimingView {
+function timingOf(context: ReadContext, change: ChangeRow, forecast: TimingForecast): TimingView {
   const signed = warnOfSignedTimes(context, change, forecast)
   const { table, first } = forecast
   if (first !== undefined) {
@@ -46,7 +46,7 @@ function* describeTimes(
   { reader }: ReadContext,
   change: ChangeRow,
   table: Timetable,
-  { opensAt, expiresAt, approvedAt }: Outcome,
+  { opensAt, expiresAt, approvedAt }: TimetableOutcome,
 ): Iterable<string> {
   const { rules, terms } = reader.binding(change)
   const { waits } = promptOutcome(table)
@@ -78,7 +78,10 @@ function* describeTimes(
   }
 }
 
-function* warnOfApprovalTime({ table, prompt, miss }: Forecast, first: Outcome): Iterable<string> {
+function* warnOfApprovalTime(
+  { table, prompt, miss }: TimingForecast,
+  first: TimetableOutcome,
+): Iterable<string> {
   if (!prompt.isInTime) {
     yield `Give the last approval after ${timeText(first.approvedAt)}. With an earlier one, it expires while it waits for ${waitsText(table, prompt.waits)}.`
   }
@@ -89,7 +92,8 @@ function* warnOfApprovalTime({ table, prompt, miss }: Forecast, first: Outcome):
   yield `If its last approval comes ${when}, it expires while it waits for ${waitsText(table, miss.waits)}.`
 }
 
-const promptOutcome = (table: Timetable): Outcome => outcomeOf(table, table.approvedAt ?? table.now)
+const promptOutcome = (table: Timetable): TimetableOutcome =>
+  outcomeOf(table, table.approvedAt ?? table.now)
 
 const isPossible = (table: Timetable): boolean =>
   findFirstInTime(table, promptOutcome(table)) !== undefined

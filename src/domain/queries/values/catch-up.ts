@@ -8,7 +8,7 @@
 import type { Revision } from '../../../core/approval/index.js'
 import { invariant } from '../../../base/invariant.js'
 import { pushAll } from '../../../base/lists.js'
-import { covers, type Reads } from '../../../base/prefixes.js'
+import { covers, type ReadPrefixes } from '../../../base/prefixes.js'
 import type { Activation, WrittenPath } from '../../../core/state-machine/events.js'
 import {
   deliveryAt,
@@ -23,7 +23,7 @@ import {
   writeRowId,
 } from '../../../core/state-machine/state/records.js'
 import type { State } from '../../../core/state-machine/state/state.js'
-import { isFor, type Audience, type WrittenBatch } from './watch.js'
+import { isFor, type WatchAudience, type WrittenBatch } from './watch.js'
 
 /** All batches of one revision, stages first. Empty after a step that only searched. */
 export type CatchUpStep = readonly WrittenBatch[]
@@ -31,8 +31,8 @@ export type CatchUpStep = readonly WrittenBatch[]
 interface WatchScope {
   /** Called again after each step, because a snapshot may have replaced the state. */
   readonly current: () => State
-  readonly reads: Reads
-  readonly viewer: Audience | undefined
+  readonly reads: ReadPrefixes
+  readonly viewer: WatchAudience | undefined
 }
 
 /** Scanning this many ids costs about as much as reading one row. */

@@ -21,10 +21,13 @@ export interface WrittenBatch {
 }
 
 /** Whom a watch is for. `every-stage` is an edge, which gets each step of a rollout for its own readers. */
-export type Audience = Viewer | 'every-stage'
+export type WatchAudience = Viewer | 'every-stage'
 
 /** Reports whether a watcher gets the batch. The viewer `tree` ignores stages and gets each activation at once. */
-export function isFor({ reaches, revision }: WrittenBatch, viewer: Audience | undefined): boolean {
+export function isFor(
+  { reaches, revision }: WrittenBatch,
+  viewer: WatchAudience | undefined,
+): boolean {
   if (reaches === undefined || viewer === 'every-stage') return true
   return revision === (viewer === 'tree' ? reaches.moves[0]?.index : deliveredAt(reaches, viewer))
 }

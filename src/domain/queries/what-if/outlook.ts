@@ -23,7 +23,12 @@ import { checkStaged } from '../../../core/state-machine/rollback/plan.js'
 import { stagesObstacle } from '../../../core/state-machine/stages/required.js'
 import { valueIn } from '../../../core/state-machine/state/config-tree.js'
 import { vetoesBy } from '../../../core/state-machine/veto.js'
-import { buildScene, type Circumstances, type GovernanceSnapshot, type Scene } from './scene.js'
+import {
+  buildScene,
+  type WhatIfCircumstances,
+  type GovernanceSnapshot,
+  type Scene,
+} from './scene.js'
 
 export interface Outlook {
   /** `not-passed-today`: today's people and rules would stop the past change for the same reasons. */
@@ -46,7 +51,7 @@ export interface Outlook {
 }
 
 interface Comparison {
-  readonly around: Circumstances
+  readonly around: WhatIfCircumstances
   readonly now: Scene
   readonly then: Scene
 }
@@ -91,7 +96,7 @@ export const ruleFieldsInWhatIf: Readonly<
 }
 
 export function predictOutlook(
-  around: Circumstances,
+  around: WhatIfCircumstances,
   before: GovernanceSnapshot,
   after: GovernanceSnapshot,
 ): Outlook {
@@ -136,7 +141,7 @@ function reevaluated(
 }
 
 /** Runs the checks that depend on people and policies. An open change has been admitted, and may get more approvals. */
-function findObstacles(scene: Scene, around: Circumstances): readonly Refusal[] {
+function findObstacles(scene: Scene, around: WhatIfCircumstances): readonly Refusal[] {
   const { context, row } = scene
   const { state, reader } = context
   const [body, binding] = [reader.body(row), reader.binding(row)]
@@ -168,7 +173,7 @@ function findObstacles(scene: Scene, around: Circumstances): readonly Refusal[] 
   ].flatMap((obstacle) => obstacle ?? [])
 }
 
-function promotionFault(scene: Scene, around: Circumstances): Refusal | null {
+function promotionFault(scene: Scene, around: WhatIfCircumstances): Refusal | null {
   if (mayBeExempt(scene) || !around.isComplete) return null
   const { context, row } = scene
   const { reader } = context
@@ -178,8 +183,8 @@ function promotionFault(scene: Scene, around: Circumstances): Refusal | null {
   return refused ?? (isPromotionUnknown(scene, around) ? null : promotionObstacle(context, row))
 }
 
-/** The nodes keep a record of units only under a rule that is in force. A value that is too young fails without it. */
-function isPromotionUnknown(scene: Scene, { isComplete }: Circumstances): boolean {
+/** The nodes keep a record of replicas only under a rule that is in force. A value that is too young fails without it. */
+function isPromotionUnknown(scene: Scene, { isComplete }: WhatIfCircumstances): boolean {
   if (mayBeExempt(scene) || !isComplete) return true
   const { logTime } = scene.context.state
   const unmet = standings(scene.context, scene.row).filter(({ at = Infinity }) => at > logTime)

@@ -38,7 +38,7 @@ export interface GovernanceSnapshot {
 }
 
 /** A change, and what was around it when it was activated, or is now if it is open. */
-export interface Circumstances {
+export interface WhatIfCircumstances {
   readonly change: ChangeView
   readonly clusterId: Hex32
   readonly nowMs: Ms
@@ -60,7 +60,7 @@ export interface Scene {
 
 const result = { kind: 'accepted', index: 0 } as const
 
-export function buildScene(around: Circumstances, snapshot: GovernanceSnapshot): Scene {
+export function buildScene(around: WhatIfCircumstances, snapshot: GovernanceSnapshot): Scene {
   const { change, writes, related } = around
   const { index = Number.MAX_SAFE_INTEGER, at = around.nowMs } = change.activation ?? {}
   const state = stateFrom(
@@ -97,7 +97,7 @@ export function buildScene(around: Circumstances, snapshot: GovernanceSnapshot):
 }
 
 function records(
-  { change, entries, writes }: Circumstances,
+  { change, entries, writes }: WhatIfCircumstances,
   { governed, standings, featureLevel }: GovernanceSnapshot,
   logTime: Ms,
 ): readonly (readonly [string, object])[] {

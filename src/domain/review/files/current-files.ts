@@ -1,16 +1,16 @@
 /** Shows the values under a prefix as the files that they were imported from. A sealed value stays sealed. */
 import { isLayoutPath, layoutPathOf, parseLayout, type Path } from '../../../core/approval/index.js'
 import { groupedBy } from '../../../base/grouped-by.js'
-import { FileBounds, knownValueOf, syntaxOf, type Syntax } from '../../layouts/index.js'
+import { FileBounds, knownValueOf, syntaxOf, type FileSyntax } from '../../layouts/index.js'
 import type { EntryView } from '../../queries/index.js'
 import { contentLine, valueLines } from '../../differences/index.js'
 import { escapeLine } from '../../wording/index.js'
-import { needsOwnRow, writeSide, type Side, type Slot } from './write-side.js'
+import { needsOwnRow, writeSide, type FileSide, type FileSlot } from './write-side.js'
 
 export interface CurrentFile {
   /** A prefix, or the path of a value that is shown by itself. */
   readonly name: string
-  readonly syntax: Syntax | 'text'
+  readonly syntax: FileSyntax | 'text'
   /** Each text is safe to print. A line that belongs to a setting has its path. */
   readonly lines: readonly { readonly text: string; readonly path?: Path | undefined }[]
 }
@@ -33,11 +33,11 @@ export function currentFiles(prefix: string, entries: readonly Entry[]): readonl
 function writeFile(
   prefix: string,
   settings: readonly Entry[],
-  layouts: Side['layouts'],
+  layouts: FileSide['layouts'],
 ): readonly CurrentFile[] {
   const named = syntaxOf(parseLayout(new Map(layouts).get(layoutPathOf(prefix))))
   const areVariables = settings.every(({ path }) => /^[A-Z_\d]+$/.test(path.slice(prefix.length)))
-  for (const syntax of new Set<Syntax>([named ?? (areVariables ? 'env' : 'yaml'), 'yaml'])) {
+  for (const syntax of new Set<FileSyntax>([named ?? (areVariables ? 'env' : 'yaml'), 'yaml'])) {
     // Outside an imported file, a text of several lines is a file itself, such as nginx.conf.
     const apart = new Set(
       settings.filter(({ content }) => needsOwnRow(knownValueOf(content), named ? syntax : 'env')),
@@ -52,7 +52,7 @@ function writeFile(
   return settings.map(writeValue)
 }
 
-function slotOf({ content }: Entry, isApart: boolean): Slot {
+function slotOf({ content }: Entry, isApart: boolean): FileSlot {
   if (isApart) return { label: '(shown below)' }
   return content.kind === 'sealed' ? { label: contentLine(content) } : { value: content.value }
 }

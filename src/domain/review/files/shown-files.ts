@@ -20,7 +20,7 @@ import {
   syntaxOf,
   withSide,
   type LayoutEffect,
-  type Syntax,
+  type FileSyntax,
 } from '../../layouts/index.js'
 import type { Sentence } from '../../wording/index.js'
 import { plainSecretsIn } from '../../risk/index.js'
@@ -38,13 +38,19 @@ import {
 } from '../../differences/index.js'
 import { deliveredEdits } from '../delivery.js'
 import { pairBySetting } from './pair-lines.js'
-import { needsOwnRow, writeSide, type Side, type Slot, type WrittenLine } from './write-side.js'
+import {
+  needsOwnRow,
+  writeSide,
+  type FileSide,
+  type FileSlot,
+  type WrittenLine,
+} from './write-side.js'
 
 export type FileLine = DiffLine & Pick<WrittenLine, 'path' | 'about' | 'member' | 'section'>
 
 export interface ShownFile {
   readonly prefix: string
-  readonly syntax: Syntax
+  readonly syntax: FileSyntax
   /** False if the file may have further settings, which the change does not write. */
   readonly isWhole: boolean
   readonly lines: readonly FileLine[]
@@ -181,7 +187,7 @@ function compareFile(parts: Parts, syntax = preferredSyntax(parts)): Compared | 
 }
 
 /** Without a word from the layout, names in capitals are taken for an environment. */
-function preferredSyntax({ prefix, writes, values }: Parts): Syntax {
+function preferredSyntax({ prefix, writes, values }: Parts): FileSyntax {
   const layout = layoutPathOf(prefix)
   const isVariable = ({ path }: ShownDiff): boolean =>
     isLayoutPath(path) || /^[A-Z_\d]+$/.test(path.slice(prefix.length))
@@ -189,9 +195,9 @@ function preferredSyntax({ prefix, writes, values }: Parts): Syntax {
   return named ?? (writes.every(isVariable) ? 'env' : 'yaml')
 }
 
-function collectSide(parts: Parts, side: SideName, syntax: Syntax): Side {
+function collectSide(parts: Parts, side: SideName, syntax: FileSyntax): FileSide {
   const { prefix, writes, neighbours, values, bounds } = parts
-  const slots = new Map<Path, Slot>()
+  const slots = new Map<Path, FileSlot>()
   for (const neighbour of neighbours) slots.set(neighbour.path, slotBeside(neighbour, syntax))
   for (const item of writes) {
     const content = item[side]
@@ -208,7 +214,7 @@ function collectSide(parts: Parts, side: SideName, syntax: Syntax): Side {
   return { prefix, slots, layouts }
 }
 
-function slotBeside({ path, content, isVerified }: Neighbour, syntax: Syntax): Slot {
+function slotBeside({ path, content, isVerified }: Neighbour, syntax: FileSyntax): FileSlot {
   if (!isVerified) return { label: '(not verified)' }
   const value = knownValueOf(content)
   if (needsOwnRow(value, syntax))
@@ -219,11 +225,11 @@ function slotBeside({ path, content, isVerified }: Neighbour, syntax: Syntax): S
   return hasSecret ? { label: '(has a secret)' } : slotFor(content)
 }
 
-const slotFor = (content: EntryContent): Slot =>
+const slotFor = (content: EntryContent): FileSlot =>
   content.kind === 'sealed' ? { label: exactLine(content) } : { value: content.value }
 
 /** A flag is shown in words and a retyped secret with a warning, which the lines of a file have no room for. */
-const hasOwnRow = (item: ShownDiff, syntax: Syntax): boolean =>
+const hasOwnRow = (item: ShownDiff, syntax: FileSyntax): boolean =>
   [item.before, item.after].some(
     (side) => side !== undefined && needsOwnRow(knownValueOf(side), syntax),
   ) ||

@@ -1,13 +1,13 @@
 /** Writes a file as it is before or after a change, with the writers that readers use. */
 import { listOfPart, pathOfName, type Path } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
-import type { Syntax } from '../../layouts/index.js'
+import type { FileSyntax } from '../../layouts/index.js'
 import {
   fillGaps,
   fitsYamlBlock,
   isRawMap,
   lineWriters,
-  Plain,
+  PlainValue,
   placeText,
   plainWord,
   treeAt,
@@ -22,11 +22,11 @@ import { isJsonText, lineColumns, type ComparedLine } from '../../differences/in
 import { escapeJson, escapeMore } from '../../wording/index.js'
 
 /** A label in parentheses stands for a value that is not shown, such as a sealed one. */
-export type Slot = { readonly value: Json } | { readonly label: string }
+export type FileSlot = { readonly value: Json } | { readonly label: string }
 
-export interface Side {
+export interface FileSide {
   readonly prefix: string
-  readonly slots: ReadonlyMap<Path, Slot>
+  readonly slots: ReadonlyMap<Path, FileSlot>
   /** The layouts of the file, and those above it. */
   readonly layouts: readonly (readonly [Path, Json])[]
 }
@@ -43,7 +43,7 @@ export interface WrittenLine extends ComparedLine {
 }
 
 /** Returns undefined if the settings make no file, or if this syntax would not show them exactly. */
-export function writeSide(side: Side, syntax: Syntax): readonly WrittenLine[] | undefined {
+export function writeSide(side: FileSide, syntax: FileSyntax): readonly WrittenLine[] | undefined {
   const { prefix, slots, layouts } = side
   const own = [...slots].filter(([path]) => listOfPart(path) === undefined)
   if (own.length === 0) return []
@@ -80,8 +80,8 @@ export function writeSide(side: Side, syntax: Syntax): readonly WrittenLine[] | 
 
 function locate(
   { text, place, isVerbatim }: PlacedLine,
-  { prefix, slots }: Side,
-  syntax: Syntax,
+  { prefix, slots }: FileSide,
+  syntax: FileSyntax,
   parts: ReadonlyMap<string, Path>,
 ): WrittenLine {
   let [path, depth] = [prefix.slice(0, -1), 0]
@@ -105,7 +105,7 @@ function locate(
 }
 
 /** A text that this syntax would put on one long line is easier to review on its own. */
-export function needsOwnRow(value: Json, syntax: Syntax): boolean {
+export function needsOwnRow(value: Json, syntax: FileSyntax): boolean {
   if (typeof value !== 'string') return hasLongPlace(value, placeLengthMax)
   if (value.includes('\n')) return syntax !== 'yaml' || !fitsYamlBlock(value)
   return value.length > lineColumns && isJsonText(value)
@@ -122,7 +122,7 @@ function hasLongPlace(value: unknown, room: number): boolean {
 }
 
 /** The author chooses the syntax, and must not hide a name, a type or an order with one that cannot express it. */
-function showsExactly(syntax: Syntax, tree: RawValue): boolean {
+function showsExactly(syntax: FileSyntax, tree: RawValue): boolean {
   if (syntax === 'yaml' || syntax === 'json' || syntax === 'toml') return true
   if (!isRawMap(tree)) return false
   if (syntax === 'properties') return [...tree.values()].every(needsNoQuotes)
@@ -145,6 +145,6 @@ function fitsSections(tree: RawMap): boolean {
 
 /** Without quotes, a string could pass for a number or a label. The masks of secrets are no labels. */
 function needsNoQuotes(value: RawValue): boolean {
-  if (typeof value !== 'string') return value instanceof Plain || typeof value === 'boolean'
+  if (typeof value !== 'string') return value instanceof PlainValue || typeof value === 'boolean'
   return plainWord(value).value === value && !/^\((?!(new )?secret\)$)|\n/.test(value)
 }

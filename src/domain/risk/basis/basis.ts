@@ -15,11 +15,11 @@ export const obstacles = [
   'switch',
   'leap',
 ] as const
-export type Obstacle = (typeof obstacles)[number]
+export type BasisObstacle = (typeof obstacles)[number]
 
 /** The paths that could not be evaluated for one reason. */
 export interface Unevaluated {
-  /** An {@link Obstacle}. A later build may name others. */
+  /** An {@link BasisObstacle}. A later build may name others. */
   readonly why: string
   /** Set if the values are those of the change's rollback plan. */
   readonly inPlan?: true
@@ -28,8 +28,8 @@ export interface Unevaluated {
   readonly examples: readonly { readonly path: string; readonly field?: string }[]
 }
 
-/** The schemas, services, signals or checks of a change. */
-export interface Coverage {
+/** The schemas, services, metrics or checks of a change. */
+export interface BasisCoverage {
   /** The number of paths that at least one of them covers. */
   readonly paths: number
   readonly count: number
@@ -52,10 +52,10 @@ export interface Basis {
   readonly earlierValues: number
   /** The number of other values in the same folders. */
   readonly relatedValues: number
-  readonly schemas: Coverage
-  readonly services: Coverage
-  readonly signals: Coverage
-  readonly checks: Coverage
+  readonly schemas: BasisCoverage
+  readonly services: BasisCoverage
+  readonly signals: BasisCoverage
+  readonly checks: BasisCoverage
   /** The number of stages in which the change goes out. Absent without stages, and below feature level 13. */
   readonly stages?: number
   /** Set if the reports of units can get the change rolled back. */
@@ -118,7 +118,7 @@ function unevaluatedOf(json: unknown): Unevaluated {
   }
 }
 
-function coverageOf(json: unknown): Coverage {
+function coverageOf(json: unknown): BasisCoverage {
   const { paths, count, names } = membersOf(json)
   return { paths: countOf(paths), count: countOf(count), names: listOf(names).map(textOf) }
 }

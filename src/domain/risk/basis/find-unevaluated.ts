@@ -3,23 +3,23 @@ import { isSystemPath } from '../../../core/approval/index.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import type { Json } from '../../../core/signing/index.js'
 import { differencesOf } from '../changes/compare.js'
-import type { ChangedLeaf, Place, Scalar } from '../changes/differences.js'
+import type { ChangedLeaf, DifferencePlace, Scalar } from '../changes/differences.js'
 import { shownPlace } from '../changes/wording.js'
 import { fitted } from '../fitted.js'
 import { withoutLayouts } from '../layouts.js'
 import { inSameUnit, readQuantity } from '../quantities/read-quantity.js'
 import { isKnownSwitch } from '../quantities/switches.js'
 import { breaksOf } from '../relations/find-faults.js'
-import { isSame, type Edit, type Subject } from '../subject.js'
+import { isSame, type RiskEdit, type Subject } from '../subject.js'
 import { formByName } from '../values/known-values.js'
 import { isBoolean } from '../values/read-value.js'
-import { obstacles, type Obstacle } from './basis.js'
+import { obstacles, type BasisObstacle } from './basis.js'
 import type { SchemaProbe } from './schema-probe.js'
 
 export interface UnevaluatedPath {
   readonly path: string
   readonly field?: string
-  readonly why: Obstacle
+  readonly why: BasisObstacle
 }
 
 interface Known {
@@ -35,7 +35,10 @@ export function findUnevaluated(subject: Subject, known: Known): readonly Uneval
   const { leaves, lists, records, texts } = differencesOf(hasLayouts ? subject : settings)
   const leavesAt = groupedBy(leaves, ({ path }) => path)
   const found = new Map<string, UnevaluatedPath>()
-  const note = ({ path, inside }: Pick<Place, 'path' | 'inside'>, why: Obstacle): void => {
+  const note = (
+    { path, inside }: Pick<DifferencePlace, 'path' | 'inside'>,
+    why: BasisObstacle,
+  ): void => {
     const noted = found.get(path)
     if (isSystemPath(path) || (noted && rank(noted.why) <= rank(why))) return
     found.set(path, { path, ...(inside !== '' && { field: fitted(shownPlace(inside)) }), why })
@@ -74,9 +77,9 @@ export function findUnevaluated(subject: Subject, known: Known): readonly Uneval
   return [...found.values()]
 }
 
-const rank = (why: Obstacle): number => obstacles.indexOf(why)
+const rank = (why: BasisObstacle): number => obstacles.indexOf(why)
 
-function obstacleAt(leaf: ChangedLeaf, edit: Edit, known: Known): Obstacle | undefined {
+function obstacleAt(leaf: ChangedLeaf, edit: RiskEdit, known: Known): BasisObstacle | undefined {
   const { schemas, earlier } = known
   const { before, after } = leaf
   if (after === undefined || after === null || after === '') {
@@ -114,7 +117,7 @@ const digestOrVersion =
   /\bsha\d+:[0-9a-f]{8}|^[0-9a-f]{40,128}$|^v?\d{1,9}\.\d{1,9}\.\d{1,9}([+-][\w.+-]{1,80})?$/
 
 /** A rule can compare two versions, but the risk is in what they stand for. */
-function namesCode({ name }: Place, value: Scalar): boolean {
+function namesCode({ name }: DifferencePlace, value: Scalar): boolean {
   if (typeof value === 'boolean' || isKnownWord(name)) return false
   return codeWords.has(name.at(-1) ?? '') || digestOrVersion.test(String(value))
 }
@@ -128,7 +131,7 @@ const schedule = /^[\d*][\d*/,-]{0,60}( [\w*/,?#-]{1,60}){4,5}$/
 const measurableLengthMax = 200
 
 /** Returns true for a switch, an amount or a schedule. A port or an id is a name, even if it is written in digits. */
-function isMeasurable({ name }: Place, value: Scalar): boolean {
+function isMeasurable({ name }: DifferencePlace, value: Scalar): boolean {
   if (typeof value === 'boolean') return true
   const text = String(value)
   if (text.length > measurableLengthMax || identifierWords.has(name.at(-1) ?? '')) return false

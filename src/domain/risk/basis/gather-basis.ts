@@ -5,7 +5,7 @@ import { groupedBy } from '../../../base/grouped-by.js'
 import { compareCodeUnits, type Json } from '../../../core/signing/index.js'
 import { readServices } from '../impact/services.js'
 import type { Subject } from '../subject.js'
-import type { Basis, Coverage, Unevaluated } from './basis.js'
+import type { Basis, BasisCoverage, Unevaluated } from './basis.js'
 import { findUnevaluated, type UnevaluatedPath } from './find-unevaluated.js'
 import { SchemaProbe } from './schema-probe.js'
 import { choiceSubjects } from '../choices.js'
@@ -90,7 +90,7 @@ function countRelated({ edits, configuration }: Pick<Subject, 'edits' | 'configu
   return count
 }
 
-function coverageOf(namesByPath: readonly (readonly string[])[]): Coverage {
+function coverageOf(namesByPath: readonly (readonly string[])[]): BasisCoverage {
   const names = [...new Set(namesByPath.flat())].sort(compareCodeUnits)
   return {
     paths: namesByPath.filter(({ length }) => length > 0).length,

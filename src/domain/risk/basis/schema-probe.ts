@@ -10,7 +10,7 @@ import {
   type SchemaDocument,
 } from '../../../core/approval/index.js'
 import type { Json } from '../../../core/signing/index.js'
-import { isList, isRecord, type Place, type Scalar } from '../changes/differences.js'
+import { isList, isRecord, type DifferencePlace, type Scalar } from '../changes/differences.js'
 import type { ConfigurationView } from '../subject.js'
 import { weightOf } from '../weight.js'
 
@@ -19,7 +19,7 @@ const schemasFolder = '/sys/schemas/'
 /** The total weight (approximate bytes) of the values that one report tries. Beyond it, no schema counts. */
 const weightMax = 1_000_000
 
-type Field = Pick<Place, 'path' | 'inside' | 'key'>
+type Field = Pick<DifferencePlace, 'path' | 'inside' | 'key'>
 
 export class SchemaProbe {
   readonly #schemas = new Map<string, SchemaDocument>()

@@ -5,16 +5,16 @@ import {
   isList,
   isRecord,
   isScalar,
-  type Collection,
+  type ComparedCollection,
   type Differences,
   type Node,
-  type Place,
-  type Sides,
+  type DifferencePlace,
+  type DifferenceSides,
 } from './differences.js'
 import { openQuery } from './open-value.js'
-import { both, isChanged, treeOf, type Compared, type Tree } from './tree.js'
+import { both, isChanged, treeOf, type ComparedTree, type Tree } from './tree.js'
 
-export interface Comparison extends Differences {
+export interface ValueComparison extends Differences {
   readonly tree: Tree
   /** The nodes that differ, each before those in it. */
   readonly nodes: readonly Node[]
@@ -23,13 +23,13 @@ export interface Comparison extends Differences {
 type Walk = { readonly [Kind in keyof Differences]: Differences[Kind][number][] } & {
   readonly tree: Tree
   readonly nodes: Node[]
-  readonly configuration: Compared['configuration']
+  readonly configuration: ComparedTree['configuration']
 }
 
-const known = new WeakMap<Compared['edits'], Walk>()
+const known = new WeakMap<ComparedTree['edits'], Walk>()
 
 /** The result is computed once for a subject, and shared by all rules. */
-export function differencesOf(subject: Compared): Comparison {
+export function differencesOf(subject: ComparedTree): ValueComparison {
   const { edits, configuration } = subject
   const earlier = known.get(edits)
   if (earlier !== undefined && earlier.configuration === configuration) return earlier
@@ -73,7 +73,11 @@ function compareFolder(walk: Walk, folder: Node): boolean {
 /** The unchanged values that are read for one folder, so that the cost does not grow with the configuration. */
 const unchangedMax = 64
 
-function recordOfFolder(tree: Tree, folder: Node, room: { paths: number }): Sides<JsonObject> {
+function recordOfFolder(
+  tree: Tree,
+  folder: Node,
+  room: { paths: number },
+): DifferenceSides<JsonObject> {
   const before = Object.create(null) as Record<string, Json>
   const after = Object.create(null) as Record<string, Json>
   for (const node of tree.childrenOf(folder)) {
@@ -87,8 +91,8 @@ function recordOfFolder(tree: Tree, folder: Node, room: { paths: number }): Side
 
 function placeOfPath(
   { path, inside, key, isItem, parent }: Node,
-  record: Sides<JsonObject>,
-): Place {
+  record: DifferenceSides<JsonObject>,
+): DifferencePlace {
   const name = wordsOf(key)
   // Leading segments name the environment and the service, and say nothing about the value's purpose.
   const words = [...wordsOf(parent?.key ?? ''), ...name]
@@ -99,7 +103,11 @@ function placeOfPath(
 /** Deeper names are cut off, so that a place has a bounded size. */
 const wordsMax = 32
 
-function placeIn(parent: Place, sides: Sides<Json>, node: Node): Place {
+function placeIn(
+  parent: DifferencePlace,
+  sides: DifferenceSides<Json>,
+  node: Node,
+): DifferencePlace {
   const { path, inside, key, isItem, identity: item = parent.item } = node
   const within =
     sides.before === undefined ? 'added' : sides.after === undefined ? 'removed' : 'kept'
@@ -110,14 +118,14 @@ function placeIn(parent: Place, sides: Sides<Json>, node: Node): Place {
 }
 
 /** Returns true if the node's values differ in more than their spelling. */
-function visit(walk: Walk, node: Node, place: Place): boolean {
+function visit(walk: Walk, node: Node, place: DifferencePlace): boolean {
   walk.nodes.push(node)
   const differs = compare(walk, node, place)
   if (!differs) walk.nodes.pop()
   return differs
 }
 
-function compare(walk: Walk, node: Node, place: Place): boolean {
+function compare(walk: Walk, node: Node, place: DifferencePlace): boolean {
   const { texts, children, isReordered = false, ...sides } = walk.tree.open(node)
   const written = both(node, (value) => typeof value === 'string')
   if (texts && written) walk.texts.push({ ...place, ...written, ...texts })
@@ -147,10 +155,10 @@ function compare(walk: Walk, node: Node, place: Place): boolean {
 }
 
 function collectionOf<Value>(
-  place: Place,
-  sides: Sides<Value>,
+  place: DifferencePlace,
+  sides: DifferenceSides<Value>,
   entries: readonly Node[],
-): Collection<Value> {
+): ComparedCollection<Value> {
   return Object.assign({}, place, sides, {
     added: entries.filter(({ before }) => before === undefined),
     removed: entries.filter(({ after }) => after === undefined),

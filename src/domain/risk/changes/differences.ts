@@ -1,17 +1,17 @@
 /** The result of comparing the old and the new values of a change. The rules read it, and walk no value themselves. */
 import { compareCodeUnits, type Json, type JsonObject } from '../../../core/signing/index.js'
-import type { Edit } from '../subject.js'
+import type { RiskEdit } from '../subject.js'
 
 export type Scalar = string | number | boolean | null
 
 /** A side is undefined if nothing is there. */
-export interface Sides<Value> {
+export interface DifferenceSides<Value> {
   readonly before: Value | undefined
   readonly after: Value | undefined
 }
 
 /** A folder, a path, a member or an item. */
-export interface Node extends Sides<Json> {
+export interface Node extends DifferenceSides<Json> {
   readonly parent: Node | undefined
   readonly depth: number
   /** The configuration path that holds the value. */
@@ -24,11 +24,11 @@ export interface Node extends Sides<Json> {
   /** What tells an item of a changed list from the others, such as the value of its `name`. */
   readonly identity?: string | undefined
   /** Set for a folder: the paths below it. */
-  readonly paths?: readonly Edit[] | undefined
+  readonly paths?: readonly RiskEdit[] | undefined
 }
 
 /** Where a changed node is, with the names and the record around it. */
-export interface Place extends Pick<Node, 'path' | 'inside' | 'key' | 'isItem'> {
+export interface DifferencePlace extends Pick<Node, 'path' | 'inside' | 'key' | 'isItem'> {
   /** The lower-case words of `key`. */
   readonly name: readonly string[]
   /** The words of the enclosing names, from the last two segments of the path on, followed by `name`. */
@@ -36,18 +36,19 @@ export interface Place extends Pick<Node, 'path' | 'inside' | 'key' | 'isItem'> 
   /** The identity of the nearest enclosing list item, such as the value of its `name`. */
   readonly item: string | undefined
   /** The record that has `key`. For the value of a path, that is the record of its sibling paths. */
-  readonly record: Sides<JsonObject>
+  readonly record: DifferenceSides<JsonObject>
   /** The place of the enclosing record or list. Undefined for the value of a path. */
-  readonly parent: Place | undefined
+  readonly parent: DifferencePlace | undefined
   /** Whether the enclosing record or list is itself added or removed by the change. */
   readonly within: 'kept' | 'added' | 'removed'
 }
 
 /** A single value that was set, removed or replaced. */
-export interface ChangedLeaf extends Place, Sides<Scalar> {}
+export interface ChangedLeaf extends DifferencePlace, DifferenceSides<Scalar> {}
 
 /** A list, a record or a folder, with those of its entries that differ. */
-export interface Collection<Value = JsonObject | readonly Json[]> extends Place, Sides<Value> {
+export interface ComparedCollection<Value = JsonObject | readonly Json[]>
+  extends DifferencePlace, DifferenceSides<Value> {
   readonly added: readonly Node[]
   readonly removed: readonly Node[]
   readonly edited: readonly Node[]
@@ -56,12 +57,12 @@ export interface Collection<Value = JsonObject | readonly Json[]> extends Place,
   readonly ofPaths?: 'all' | 'partly'
 }
 
-export type ChangedList = Collection<readonly Json[]>
-export type ChangedRecord = Collection<JsonObject>
+export type ChangedList = ComparedCollection<readonly Json[]>
+export type ChangedRecord = ComparedCollection<JsonObject>
 
 /** A text that holds a document or a list on at least one side. */
-export interface ChangedText extends Place, Sides<string> {
-  readonly format: Sides<Format>
+export interface ChangedText extends DifferencePlace, DifferenceSides<string> {
+  readonly format: DifferenceSides<Format>
   /** True if a side was too long to be parsed, so its format is unknown. */
   readonly isTooLong: boolean
 }
@@ -69,7 +70,7 @@ export interface ChangedText extends Place, Sides<string> {
 export type Format = 'json' | 'yaml' | 'settings' | 'blocks' | 'arguments' | 'list' | 'lines'
 
 /** A value that is a record, a list or a single value on one side, and another of these on the other. */
-export interface ChangedType extends Place {
+export interface ChangedType extends DifferencePlace {
   readonly before: Json
   readonly after: Json
 }

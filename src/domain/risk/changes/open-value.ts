@@ -1,7 +1,7 @@
 /** Finds the structure in a value that is written another way: a document in a text, or a record as a list. */
 import { isSecretName } from '../../../base/secret-names.js'
 import type { Json, JsonObject } from '../../../core/signing/index.js'
-import { isList, isRecord, memberOf, type Format, type Sides } from './differences.js'
+import { isList, isRecord, memberOf, type Format, type DifferenceSides } from './differences.js'
 import { readJson, readYaml, type YamlBudget } from './read-documents.js'
 import {
   linesOf,
@@ -88,17 +88,17 @@ export function openQuery(text: Json | undefined): JsonObject | undefined {
 }
 
 export interface OpenedTexts {
-  readonly format: Sides<Format>
+  readonly format: DifferenceSides<Format>
   /** True if a side was too long to be parsed, so its format is unknown. */
   readonly isTooLong: boolean
   /** Undefined if the two texts have no structure in common. */
-  readonly contents: Sides<Json> | undefined
+  readonly contents: DifferenceSides<Json> | undefined
 }
 
 /** Opens the old and the new text of a setting alike. Returns undefined if both are single values. */
 export function openTexts(
   key: string,
-  { before, after }: Sides<string>,
+  { before, after }: DifferenceSides<string>,
   budget: YamlBudget,
 ): OpenedTexts | undefined {
   const { refusals } = budget

@@ -7,7 +7,7 @@ import { groupedBy } from '../../../base/grouped-by.js'
 import { isSecretGroup, mayHoldSecret } from '../../../base/secret-names.js'
 import type { Json, JsonObject } from '../../../core/signing/index.js'
 import { memoized } from '../memoized.js'
-import type { ConfigurationView, Edit } from '../subject.js'
+import type { ConfigurationView, RiskEdit } from '../subject.js'
 import {
   contentOf,
   isList,
@@ -16,20 +16,20 @@ import {
   memberOf,
   type Node,
   type Scalar,
-  type Sides,
+  type DifferenceSides,
 } from './differences.js'
 import { identityOf, matchItems } from './match-items.js'
 import { openList, openTexts, type OpenedTexts } from './open-value.js'
 import { newYamlBudget } from './read-documents.js'
 
-export interface Compared {
-  readonly edits: readonly Edit[]
+export interface ComparedTree {
+  readonly edits: readonly RiskEdit[]
   /** Without it, a path has only the neighbours that the change writes. */
   readonly configuration?: ConfigurationView
 }
 
 /** What is in a node. The sides are its values as they are read: a text as its document, options as a record. */
-export interface Content extends Sides<Json> {
+export interface ComparedContent extends DifferenceSides<Json> {
   readonly children: readonly Node[]
   readonly texts?: OpenedTexts | undefined
   readonly isReordered?: boolean
@@ -43,17 +43,17 @@ const nearbyMax = 400
 
 export class Tree {
   readonly root: Node
-  readonly #contents = new Map<Node, Content>()
+  readonly #contents = new Map<Node, ComparedContent>()
   readonly #below = new Map<Node, readonly Node[]>()
   readonly #yaml = newYamlBudget()
   #left = unchangedMax
 
-  constructor(paths: readonly Edit[]) {
+  constructor(paths: readonly RiskEdit[]) {
     const place = { parent: undefined, depth: 0, path: '', inside: '', key: '', isItem: false }
     this.root = { ...place, before: undefined, after: undefined, paths }
   }
 
-  open(node: Node): Content {
+  open(node: Node): ComparedContent {
     const { before, after, paths } = node
     if (isPlain(before) && isPlain(after) && !paths) return { before, after, children: [] }
     const content = this.#contents.get(node) ?? this.#read(node)
@@ -95,7 +95,7 @@ export class Tree {
     }
   }
 
-  #read(node: Node): Content {
+  #read(node: Node): ComparedContent {
     const { before, after, paths } = node
     if (paths) return { before, after, children: inFolder(node, paths) }
     if (before === after && this.#left <= 0) return { before, after, children: [] }
@@ -115,14 +115,14 @@ export class Tree {
 
 /** Returns the sides if each is of one kind, or absent. */
 export function both<Kind extends Json>(
-  { before, after }: Sides<Json>,
+  { before, after }: DifferenceSides<Json>,
   is: (value: Json | undefined) => value is Kind,
-): Sides<Kind> | undefined {
+): DifferenceSides<Kind> | undefined {
   const fits = (before === undefined || is(before)) && (after === undefined || is(after))
   return fits ? { before, after } : undefined
 }
 
-function inValue(parent: Node, { before, after }: Sides<Json>): Content {
+function inValue(parent: Node, { before, after }: DifferenceSides<Json>): ComparedContent {
   const records = both({ before, after }, isRecord)
   if (records !== undefined) return inRecord(parent, records)
   const lists = both({ before: listed(before, after), after: listed(after, before) }, isList)
@@ -135,7 +135,7 @@ function listed(value: Json | undefined, other: Json | undefined): Json | undefi
   return isScalar(value) || other.map(contentOf).includes(contentOf(value)) ? [value] : value
 }
 
-function inRecord(parent: Node, sides: Sides<JsonObject>): Content {
+function inRecord(parent: Node, sides: DifferenceSides<JsonObject>): ComparedContent {
   const [depth, path] = [parent.depth + 1, parent.path]
   const children = Object.keys({ ...sides.before, ...sides.after }).map((whole) => {
     const key = whole.slice(0, keyLengthMax)
@@ -146,7 +146,7 @@ function inRecord(parent: Node, sides: Sides<JsonObject>): Content {
   return { children, ...sides }
 }
 
-function inList(parent: Node, sides: Sides<readonly Json[]>): Content {
+function inList(parent: Node, sides: DifferenceSides<readonly Json[]>): ComparedContent {
   const { before: from = [], after: to = [] } = sides
   const isSame = from === to || contentOf(from) === contentOf(to)
   const old = openList(from)
@@ -178,7 +178,7 @@ function inList(parent: Node, sides: Sides<readonly Json[]>): Content {
 export const isPlain = (value: Json | undefined): value is Scalar | undefined =>
   typeof value === 'string' ? /^[\w./][\w.:/-]*$/.test(value) : typeof value !== 'object'
 
-function inFolder(parent: Node, paths: readonly Edit[]): readonly Node[] {
+function inFolder(parent: Node, paths: readonly RiskEdit[]): readonly Node[] {
   const start = parent.path.length + 1
   const groups = groupedBy(paths, ({ path }) =>
     path.slice(start, path.indexOf('/', start) + 1 || undefined),
@@ -187,7 +187,7 @@ function inFolder(parent: Node, paths: readonly Edit[]): readonly Node[] {
     const key = segment.replace('/', '')
     const path = `${parent.path}/${key}`
     const paths = key === segment ? undefined : below
-    const { before, after } = paths ? sidesOfFolder(paths) : (below[0] as Edit)
+    const { before, after } = paths ? sidesOfFolder(paths) : (below[0] as RiskEdit)
     return {
       parent,
       depth: parent.depth + 1,
@@ -203,14 +203,14 @@ function inFolder(parent: Node, paths: readonly Edit[]): readonly Node[] {
 }
 
 /** A folder has no value. Its sides only say whether it exists, and whether anything in it changes. */
-function sidesOfFolder(paths: readonly Edit[]): Sides<Json> {
+function sidesOfFolder(paths: readonly RiskEdit[]): DifferenceSides<Json> {
   const sideOf = (side: 'before' | 'after'): Json | undefined =>
     paths.some((edit) => edit[side] !== undefined) ? {} : undefined
   const before = sideOf('before')
   return { before, after: paths.some(isChanged) ? sideOf('after') : before }
 }
 
-export const isChanged = ({ before, after }: Sides<Json>): boolean => before !== after
+export const isChanged = ({ before, after }: DifferenceSides<Json>): boolean => before !== after
 
 const isSecretKey = memoized(mayHoldSecret)
 
@@ -229,7 +229,7 @@ function isSecret({ key, parent, before, after }: Node): boolean {
 export const serviceDepth = 2
 
 /** Has the environments that the change writes to, as far as the subject has their values. */
-export function treeOf({ edits, configuration }: Compared): Tree {
+export function treeOf({ edits, configuration }: ComparedTree): Tree {
   const paths = [...edits]
   const written = new Set(paths.map(({ path }) => path))
   for (const prefix of new Set(paths.map(({ path }) => path.slice(0, path.indexOf('/', 1) + 1)))) {

@@ -3,9 +3,9 @@ import { mentionsSecret } from '../../../base/secret-names.js'
 import { counted, firstFew } from '../../../base/wording.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { Finding, Severity } from '../subject.js'
-import { isList, isRecord, type Place } from './differences.js'
+import { isList, isRecord, type DifferencePlace } from './differences.js'
 
-export interface Wording {
+export interface RiskWording {
   readonly ruleId: string
   readonly severity: Severity
   /** What happened at the place, such as `loses 15 of its 18 entries`. */
@@ -14,8 +14,8 @@ export interface Wording {
 }
 
 export function findingAt(
-  { path, inside }: Pick<Place, 'path' | 'inside'>,
-  { ruleId, severity, what, advice }: Wording,
+  { path, inside }: Pick<DifferencePlace, 'path' | 'inside'>,
+  { ruleId, severity, what, advice }: RiskWording,
 ): Finding {
   const message = inside === '' ? what : `${masked(inside, insideLengthMax)}: ${what}`
   return { ruleId, severity, path, message, advice }
@@ -30,7 +30,7 @@ const insideLengthMax = 160
 const valueLengthMax = 60
 
 /** Formats the value at a place. A record or a list is described by its size. */
-export function shown(place: Pick<Place, 'words'>, value: Json | undefined): string {
+export function shown(place: Pick<DifferencePlace, 'words'>, value: Json | undefined): string {
   if (value === undefined) return '(not set)'
   if (isList(value)) return `a list of ${value.length}`
   if (isRecord(value)) return `an object with ${counted(Object.keys(value).length, 'field')}`
@@ -40,7 +40,7 @@ export function shown(place: Pick<Place, 'words'>, value: Json | undefined): str
   return isHidden(place, text) ? '(hidden)' : masked(text, valueLengthMax)
 }
 
-export function isHidden({ words }: Pick<Place, 'words'>, text: string): boolean {
+export function isHidden({ words }: Pick<DifferencePlace, 'words'>, text: string): boolean {
   return mentionsSecret(words.slice(-4).join(' ')) || (text !== 'private' && mentionsSecret(text))
 }
 

@@ -1,5 +1,11 @@
 import { firstFew } from '../../../base/wording.js'
-import { afterChanges, type Edit, type Finding, type Severity, type Subject } from '../subject.js'
+import {
+  afterChanges,
+  type RiskEdit,
+  type Finding,
+  type Severity,
+  type Subject,
+} from '../subject.js'
 import { modelLoad, type ServiceLoad } from './load-model.js'
 import { amountPaths, readServices, servicesPrefix, type Services } from './services.js'
 import { findUnreadPaths } from './unread-paths.js'
@@ -24,7 +30,7 @@ interface BlastRadius {
 }
 
 export function blastRadius(
-  edits: readonly Pick<Edit, 'path'>[],
+  edits: readonly Pick<RiskEdit, 'path'>[],
   services: Services,
   consumers: readonly string[] = [],
 ): BlastRadius {
@@ -76,7 +82,7 @@ function bottlenecks(
   return findings.map((finding) => (path === undefined ? finding : { ...finding, path }))
 }
 
-function isAmountOf({ byName }: Services): (edit: Edit) => boolean {
+function isAmountOf({ byName }: Services): (edit: RiskEdit) => boolean {
   const paths = new Set<string>()
   for (const service of byName.values()) for (const path of amountPaths(service)) paths.add(path)
   return ({ path }) => path.startsWith(servicesPrefix) || paths.has(path)

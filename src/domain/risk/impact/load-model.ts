@@ -10,7 +10,15 @@
  */
 import type { Service } from '../../../core/approval/index.js'
 import type { ConfigurationView } from '../subject.js'
-import { none, outcomeOf, responseOf, sum, times, type Delay, type Outcome } from './queueing.js'
+import {
+  none,
+  outcomeOf,
+  responseOf,
+  sum,
+  times,
+  type Delay,
+  type QueueingOutcome,
+} from './queueing.js'
 import { amountOf } from './services.js'
 
 export interface ServiceLoad {
@@ -60,12 +68,12 @@ export function modelLoad(
   )
 }
 
-function assume(call: Call, outcome: Outcome): void {
+function assume(call: Call, outcome: QueueingOutcome): void {
   call.outcome = outcome
   call.from = undefined
 }
 
-const atOnce: Outcome = { tries: 1, delay: none }
+const atOnce: QueueingOutcome = { tries: 1, delay: none }
 
 function settle(stations: readonly Station[]): void {
   for (let round = 0; round < roundsMax; round++) {
@@ -98,7 +106,7 @@ interface Call {
   readonly retries: number
   readonly pool: number | undefined
   callee: Station | undefined
-  outcome: Outcome
+  outcome: QueueingOutcome
   /** The callee's response from which `outcome` was computed. */
   from: Delay | null | undefined
 }

@@ -29,7 +29,7 @@ export function responseOf({ arrivals, servers, workMs }: Queue): Delay | null {
   }
 }
 
-export interface Outcome {
+export interface QueueingOutcome {
   /** The mean number of attempts per call. */
   readonly tries: number
   /** The time until a response arrives or the last attempt times out. */
@@ -43,7 +43,7 @@ export interface Outcome {
 export function outcomeOf(
   response: Delay | null,
   { timeoutMs, retries }: { readonly timeoutMs: number; readonly retries: number },
-): Outcome {
+): QueueingOutcome {
   const { late, inTime, inTimeSquare } =
     response === null ? { late: 1, inTime: 0, inTimeSquare: 0 } : cutAt(response, timeoutMs)
   let tries = 0

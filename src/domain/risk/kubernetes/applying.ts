@@ -11,16 +11,16 @@ import { isObject, listOf, membersOf, textOf } from '../../../base/unknown-json.
 import type { Json } from '../../../core/signing/index.js'
 import { contentOf } from '../changes/differences.js'
 import { shownNames } from '../changes/wording.js'
-import { containersOf, podsOf, valueAt, type Members } from './changed-releases.js'
+import { containersOf, podsOf, valueAt, type ReleaseMembers } from './changed-releases.js'
 import { runsOnce } from './objects.js'
-import type { Placed } from './pods.js'
+import type { PlacedPod } from './pods.js'
 
 /** `old` is undefined for a new object. */
 export function* checkApplying(
   kind: string,
-  old: Members | undefined,
-  object: Members,
-): Generator<Placed> {
+  old: ReleaseMembers | undefined,
+  object: ReleaseMembers,
+): Generator<PlacedPod> {
   yield* checkHook(kind, old, object)
   if (!isDeployed(object)) return
   yield* checkDuplicates(kind, old, object)
@@ -39,10 +39,14 @@ export function* checkApplying(
   }
 }
 
-function* checkHook(kind: string, old: Members | undefined, object: Members): Generator<Placed> {
+function* checkHook(
+  kind: string,
+  old: ReleaseMembers | undefined,
+  object: ReleaseMembers,
+): Generator<PlacedPod> {
   const events = hookEventsOf(object)
   if (events.length === 0 || events.join() === hookEventsOf(old).join()) return
-  const hook = (severity: Placed['severity'], effect: string, advice: string): Placed => {
+  const hook = (severity: PlacedPod['severity'], effect: string, advice: string): PlacedPod => {
     const what = `is a hook for ${shownNames(events)}, ${effect}`
     return { ruleId: 'release.hook', severity, at: '', what, advice }
   }
@@ -63,12 +67,12 @@ function* checkHook(kind: string, old: Members | undefined, object: Members): Ge
   }
 }
 
-const nameIn = (item: Members): string => textOf(item['name'])
-const portIn = ({ port, containerPort, protocol }: Members): string =>
+const nameIn = (item: ReleaseMembers): string => textOf(item['name'])
+const portIn = ({ port, containerPort, protocol }: ReleaseMembers): string =>
   `${Number(port ?? containerPort)}/${textOf(protocol) || 'TCP'}`
 
 /** Server-side apply tells the items of these lists apart by a key. */
-const keyedLists: Readonly<Record<string, (item: Members) => string>> = {
+const keyedLists: Readonly<Record<string, (item: ReleaseMembers) => string>> = {
   env: nameIn,
   ports: portIn,
   volumeMounts: ({ mountPath }) => textOf(mountPath),
@@ -79,16 +83,16 @@ const keyedLists: Readonly<Record<string, (item: Members) => string>> = {
 
 function* checkDuplicates(
   kind: string,
-  old: Members | undefined,
-  object: Members,
-): Generator<Placed> {
+  old: ReleaseMembers | undefined,
+  object: ReleaseMembers,
+): Generator<PlacedPod> {
   const known = new Set([...duplicatesIn(kind, old ?? {})].map(({ at, what }) => at + what))
   for (const found of duplicatesIn(kind, object)) {
     if (found.severity === 'high' || !known.has(found.at + found.what)) yield found
   }
 }
 
-function* duplicatesIn(kind: string, object: Members): Generator<Placed> {
+function* duplicatesIn(kind: string, object: ReleaseMembers): Generator<PlacedPod> {
   const parts = podsOf(object).flatMap((pod) => [pod, ...containersOf(pod).map(([, one]) => one)])
   if (kind === 'Service') parts.push({ at: 'spec', members: membersOf(object['spec']) })
   for (const { at, members } of parts) {
@@ -109,7 +113,10 @@ function* duplicatesIn(kind: string, object: Members): Generator<Placed> {
   }
 }
 
-function repeated(items: readonly unknown[], keyOf: (item: Members) => string): readonly string[] {
+function repeated(
+  items: readonly unknown[],
+  keyOf: (item: ReleaseMembers) => string,
+): readonly string[] {
   const [seen, twice] = [new Set<string>(), new Set<string>()]
   for (const key of items.filter(isObject).map(keyOf)) (seen.has(key) ? twice : seen).add(key)
   return [...twice]
@@ -117,9 +124,9 @@ function repeated(items: readonly unknown[], keyOf: (item: Members) => string): 
 
 function* checkStrategy(
   kind: string,
-  old: Members | undefined,
-  object: Members,
-): Generator<Placed> {
+  old: ReleaseMembers | undefined,
+  object: ReleaseMembers,
+): Generator<PlacedPod> {
   if (kind !== 'Deployment.apps' && kind !== 'StatefulSet.apps') return
   const at = kind === 'Deployment.apps' ? 'spec.strategy' : 'spec.updateStrategy'
   const { type, rollingUpdate } = membersOf(valueAt(object, at))
@@ -177,7 +184,11 @@ const unsaid: ReadonlySet<unknown> = new Set([
   'PreemptLowerPriority',
 ])
 
-function* checkImmutable(kind: string, old: Members, object: Members): Generator<Placed> {
+function* checkImmutable(
+  kind: string,
+  old: ReleaseMembers,
+  object: ReleaseMembers,
+): Generator<PlacedPod> {
   const isSealed = kind === 'ConfigMap' && old['immutable'] === true
   const fields = isSealed ? ['data', 'binaryData', 'immutable'] : immutableFields.get(kind)
   const meaning = (value: unknown): string =>
@@ -188,7 +199,7 @@ function* checkImmutable(kind: string, old: Members, object: Members): Generator
   if (kind === 'Pod' && meaning(fixedInPod(old)) !== meaning(fixedInPod(object)))
     changed.push('spec')
   const size = 'spec.resources.requests.storage'
-  const bytesOf = (claim: Members): number => Number(amountOf(valueAt(claim, size)))
+  const bytesOf = (claim: ReleaseMembers): number => Number(amountOf(valueAt(claim, size)))
   if (kind === 'PersistentVolumeClaim' && bytesOf(object) < bytesOf(old)) changed.push(size)
   for (const at of changed) {
     yield {
@@ -201,9 +212,9 @@ function* checkImmutable(kind: string, old: Members, object: Members): Generator
   }
 }
 
-function fixedInPod(pod: Members): Members {
+function fixedInPod(pod: ReleaseMembers): ReleaseMembers {
   const spec = membersOf(pod['spec'])
-  const withoutImages = (list: string): readonly Members[] =>
+  const withoutImages = (list: string): readonly ReleaseMembers[] =>
     listOf(spec[list]).map((container) => ({ ...membersOf(container), image: null }))
   return {
     ...spec,

@@ -7,7 +7,7 @@ import {
   type JsonObject,
 } from '../../../core/signing/index.js'
 import { isList, isRecord, memberOf } from '../changes/differences.js'
-import type { ConfigurationView, Edit, PastChange, Subject } from '../subject.js'
+import type { ConfigurationView, RiskEdit, PastChange, Subject } from '../subject.js'
 import { isApproval, neededApprovals, releaseAt } from './changed-releases.js'
 
 const subjects = new WeakMap<Subject, Subject>()
@@ -47,7 +47,7 @@ function writesRelease({ edits }: Pick<Subject, 'edits'>): boolean {
   return edits.some(({ path }) => releaseTargetAt(path) !== null)
 }
 
-function editOf(edit: Edit): Edit {
+function editOf(edit: RiskEdit): RiskEdit {
   const { path, before, after } = edit
   if (releaseTargetAt(path) === null) return edit
   return { path, before: settingsOf(path, before), after: settingsOf(path, after) }

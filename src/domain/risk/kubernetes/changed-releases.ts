@@ -9,9 +9,9 @@ import {
 } from '../../kubernetes/index.js'
 import { listOf, membersOf, textOf } from '../../../base/unknown-json.js'
 import type { Json } from '../../../core/signing/index.js'
-import type { Edit } from '../subject.js'
+import type { RiskEdit } from '../subject.js'
 
-export type Members = Readonly<Record<string, unknown>>
+export type ReleaseMembers = Readonly<Record<string, unknown>>
 
 /** Returns undefined for any other value, and for any other path. */
 export function releaseAt(path: string, value: Json | undefined): Release | undefined {
@@ -20,19 +20,19 @@ export function releaseAt(path: string, value: Json | undefined): Release | unde
   return read?.kind === 'ok' ? read.release : undefined
 }
 
-export const valueAt = (members: Members, place: string): unknown =>
+export const valueAt = (members: ReleaseMembers, place: string): unknown =>
   place.split('.').reduce<unknown>((part, name) => membersOf(part)[name], members)
 
-export interface Part {
+export interface ReleasePart {
   /** The place within the object, as the general rules write it. */
   readonly at: string
-  readonly members: Members
+  readonly members: ReleaseMembers
 }
 
 /** Custom workloads, such as an Argo Rollout, use these places too. */
 const podPlaces = [...new Set([...builtInKinds.values()].flatMap(({ podSpecs }) => podSpecs))]
 
-export function podsOf(object: unknown): readonly Part[] {
+export function podsOf(object: unknown): readonly ReleasePart[] {
   return podPlaces.flatMap((at) => {
     const members = membersOf(at.split('.').reduce((part, name) => membersOf(part)[name], object))
     return Array.isArray(members['containers']) ? { at, members } : []
@@ -40,7 +40,10 @@ export function podsOf(object: unknown): readonly Part[] {
 }
 
 /** By list and name, so that a container is found again when its position changes. */
-export function containersOf({ at, members }: Part): readonly (readonly [string, Part])[] {
+export function containersOf({
+  at,
+  members,
+}: ReleasePart): readonly (readonly [string, ReleasePart])[] {
   return ['initContainers', 'containers', 'ephemeralContainers'].flatMap((list) =>
     listOf(members[list]).map((item, index) => {
       const container = { at: `${at}.${list}[${index}]`, members: membersOf(item) }
@@ -57,12 +60,12 @@ export function imagesOf(release: Release | undefined): readonly string[] {
     .flatMap(({ image }) => image ?? [])
 }
 
-export function isApproval({ path, after }: Edit): boolean {
+export function isApproval({ path, after }: RiskEdit): boolean {
   return isDeploymentPath(path) && after !== undefined
 }
 
 /** Returns the paths of the approvals that the new releases of a change need. Undefined if it has no release. */
-export function neededApprovals(edits: readonly Edit[]): ReadonlySet<string> | undefined {
+export function neededApprovals(edits: readonly RiskEdit[]): ReadonlySet<string> | undefined {
   const releases = edits.flatMap(({ path, after }) => releaseAt(path, after) ?? [])
   if (releases.length === 0) return undefined
   return new Set(

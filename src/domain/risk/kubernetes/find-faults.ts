@@ -5,12 +5,12 @@ import { shortId } from '../../../base/short-id.js'
 import { lookBack } from '../look-back.js'
 import { memberOf } from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
-import { isSame, severities, type Edit, type Finding, type Subject } from '../subject.js'
+import { isSame, severities, type RiskEdit, type Finding, type Subject } from '../subject.js'
 import { didHarm } from '../values/accepted-values.js'
 import { checkApplying } from './applying.js'
 import { imagesOf, isApproval, neededApprovals, podsOf, releaseAt } from './changed-releases.js'
 import { checkKept, checkRemoved } from './objects.js'
-import { checkPod, registryOf, type Placed } from './pods.js'
+import { checkPod, registryOf, type PlacedPod } from './pods.js'
 import { checkBinding, checkRole, newGrantBudget, type GrantBudget } from './rbac.js'
 
 export function findReleaseFaults({
@@ -22,12 +22,12 @@ export function findReleaseFaults({
 }
 
 /** Returns the findings that an author should hear of before anybody is asked to sign. */
-export function findApplyFaults(edit: Edit): readonly Finding[] {
+export function findApplyFaults(edit: RiskEdit): readonly Finding[] {
   const aboutApplying = /^release\.(hook|duplicate|strategy|immutable|replicas|selector)$/
   return checkEdit(edit, newGrantBudget()).filter(({ ruleId }) => aboutApplying.test(ruleId))
 }
 
-function checkEdit({ path, before, after }: Edit, budget: GrantBudget): readonly Finding[] {
+function checkEdit({ path, before, after }: RiskEdit, budget: GrantBudget): readonly Finding[] {
   if (releaseTargetAt(path) === null) return []
   const [old, release] = [releaseAt(path, before), releaseAt(path, after)]
   if (after !== undefined && release === undefined) {
@@ -44,7 +44,7 @@ function* checkObjects(
   old: Release | undefined,
   release: Release | undefined,
   budget: GrantBudget,
-): Generator<readonly [key: string, Placed]> {
+): Generator<readonly [key: string, PlacedPod]> {
   const registries = new Set(imagesOf(old).map(registryOf))
   // A first release describes what may have been running for years.
   const grave = old === undefined ? 'medium' : 'high'
@@ -52,7 +52,7 @@ function* checkObjects(
     const [was, is] = [old, release].map((side) => memberOf(side?.objects, key)) as Sides
     if (isSame(was, is)) continue
     const kind = key.slice(0, key.indexOf('/'))
-    const found: Iterable<Placed>[] = []
+    const found: Iterable<PlacedPod>[] = []
     if (was && !is) found.push(checkRemoved(kind, was))
     if (was && is) found.push(checkKept(kind, was, is))
     if (is) found.push(checkApplying(kind, was, is))
@@ -70,7 +70,10 @@ function* checkObjects(
 
 type Sides = [Release['objects'][string] | undefined, Release['objects'][string] | undefined]
 
-function checkApprovals(edits: readonly Edit[], history: Subject['history']): readonly Finding[] {
+function checkApprovals(
+  edits: readonly RiskEdit[],
+  history: Subject['history'],
+): readonly Finding[] {
   const needed = neededApprovals(edits)
   if (needed === undefined) return []
   const approved = new Set(edits.filter(isApproval).map(({ path }) => path))

@@ -3,8 +3,8 @@ import { listOf, membersOf, textOf } from '../../../base/unknown-json.js'
 import type { Json } from '../../../core/signing/index.js'
 import { contentOf } from '../changes/differences.js'
 import { shownNames } from '../changes/wording.js'
-import { podsOf, type Members } from './changed-releases.js'
-import type { Placed } from './pods.js'
+import { podsOf, type ReleaseMembers } from './changed-releases.js'
+import type { PlacedPod } from './pods.js'
 
 /** Deleting one of these deletes data, which no rollback restores. */
 const holdsData = new Set([
@@ -24,7 +24,7 @@ const isNeeded = new Set([
 export const runsOnce = new Set(['Job.batch', 'Pod'])
 
 /** `kind` has the group, as in the key of the object. */
-export function* checkRemoved(kind: string, old: Members): Generator<Placed> {
+export function* checkRemoved(kind: string, old: ReleaseMembers): Generator<PlacedPod> {
   const removed = { ruleId: 'release.removed', at: '', what: 'is no longer in the release' }
   if (holdsData.has(kind)) {
     const advice = 'Deleting it can delete data, which a rollback does not restore. Back it up.'
@@ -34,7 +34,11 @@ export function* checkRemoved(kind: string, old: Members): Generator<Placed> {
   }
 }
 
-export function* checkKept(kind: string, old: Members, object: Members): Generator<Placed> {
+export function* checkKept(
+  kind: string,
+  old: ReleaseMembers,
+  object: ReleaseMembers,
+): Generator<PlacedPod> {
   const [was, is] = [membersOf(old['spec']), membersOf(object['spec'])]
   const [from, to] = [was['replicas'], is['replicas']]
   if (typeof from === 'number' && typeof to === 'number' && from > 0 && to * 2 < from) {
@@ -63,7 +67,7 @@ export function* checkKept(kind: string, old: Members, object: Members): Generat
   }
 }
 
-function selectorWording(kind: string): Omit<Placed, 'ruleId' | 'at'> {
+function selectorWording(kind: string): Omit<PlacedPod, 'ruleId' | 'at'> {
   return kind === 'Service'
     ? {
         severity: 'medium',
@@ -77,7 +81,7 @@ function selectorWording(kind: string): Omit<Placed, 'ruleId' | 'at'> {
       }
 }
 
-function servedVersions({ versions }: Members): readonly string[] {
+function servedVersions({ versions }: ReleaseMembers): readonly string[] {
   return listOf(versions)
     .map(membersOf)
     .flatMap(({ name, served }) => (served === true ? textOf(name) : []))

@@ -2,21 +2,21 @@
 import { listOf, membersOf, textOf } from '../../../base/unknown-json.js'
 import type { Json } from '../../../core/signing/index.js'
 import { contentOf } from '../changes/differences.js'
-import { shownNames, type Wording } from '../changes/wording.js'
+import { shownNames, type RiskWording } from '../changes/wording.js'
 import type { Severity } from '../subject.js'
-import { containersOf, valueAt, type Members, type Part } from './changed-releases.js'
+import { containersOf, valueAt, type ReleaseMembers, type ReleasePart } from './changed-releases.js'
 
 /** A finding at a place within an object. */
-export interface Placed extends Wording {
+export interface PlacedPod extends RiskWording {
   readonly at: string
 }
 
 /** `old` is undefined for a new workload. `registries` is empty for a first release. */
 export function* checkPod(
-  old: Part | undefined,
-  pod: Part,
+  old: ReleasePart | undefined,
+  pod: ReleasePart,
   registries: ReadonlySet<string>,
-): Generator<Placed> {
+): Generator<PlacedPod> {
   // A workload that has run without a right is unlikely to need it.
   const grave = old === undefined ? 'medium' : 'high'
   yield* checkHost(old?.members, pod, grave)
@@ -30,12 +30,13 @@ export function* checkPod(
   }
 }
 
-const nameOf = ({ members }: Part): string => `container ${shownNames([textOf(members['name'])])}`
+const nameOf = ({ members }: ReleasePart): string =>
+  `container ${shownNames([textOf(members['name'])])}`
 
 const isSame = (one: unknown, other: unknown): boolean =>
   contentOf((one ?? null) as Json) === contentOf((other ?? null) as Json)
 
-function privilege(at: string, what: string, severity: Severity): Placed {
+function privilege(at: string, what: string, severity: Severity): PlacedPod {
   const advice = 'Grant only the rights that the program needs.'
   return { ruleId: 'release.privileges', severity, at, what, advice }
 }
@@ -43,10 +44,10 @@ function privilege(at: string, what: string, severity: Severity): Placed {
 const hostFields = { hostPID: 'processes', hostIPC: 'shared memory', hostNetwork: 'network' }
 
 function* checkHost(
-  old: Members | undefined,
-  { at, members }: Part,
+  old: ReleaseMembers | undefined,
+  { at, members }: ReleasePart,
   grave: Severity,
-): Generator<Placed> {
+): Generator<PlacedPod> {
   for (const [field, what] of Object.entries(hostFields)) {
     if (members[field] !== true || old?.[field] === true) continue
     yield privilege(`${at}.${field}`, `gives the pod the ${what} of its node`, grave)
@@ -69,7 +70,11 @@ function* checkHost(
 /** Each of these is enough to take over the node. */
 const graveCapabilities = /^(ALL|SYS_(ADMIN|MODULE|PTRACE|RAWIO)|DAC_READ_SEARCH|BPF)$/
 
-function* checkRights(old: Members, container: Part, grave: Severity): Generator<Placed> {
+function* checkRights(
+  old: ReleaseMembers,
+  container: ReleasePart,
+  grave: Severity,
+): Generator<PlacedPod> {
   const [was, is] = [
     membersOf(old['securityContext']),
     membersOf(container.members['securityContext']),
@@ -78,7 +83,7 @@ function* checkRights(old: Members, container: Part, grave: Severity): Generator
   if (is['privileged'] === true && was['privileged'] !== true) {
     yield privilege(`${at}.privileged`, `${nameOf(container)} gets every right on its node`, grave)
   }
-  const capabilitiesOf = ({ capabilities }: Members): readonly string[] =>
+  const capabilitiesOf = ({ capabilities }: ReleaseMembers): readonly string[] =>
     listOf(membersOf(capabilities)['add']).map((name) =>
       textOf(name).toUpperCase().replace(/^CAP_/, ''),
     )
@@ -97,7 +102,10 @@ export function registryOf(image: string): string {
   return isHost && first !== 'index.docker.io' ? first : 'docker.io'
 }
 
-function* checkRegistry(container: Part, registries: ReadonlySet<string>): Generator<Placed> {
+function* checkRegistry(
+  container: ReleasePart,
+  registries: ReadonlySet<string>,
+): Generator<PlacedPod> {
   const { image } = container.members
   if (typeof image !== 'string' || registries.size === 0 || registries.has(registryOf(image)))
     return
@@ -110,7 +118,7 @@ function* checkRegistry(container: Part, registries: ReadonlySet<string>): Gener
   }
 }
 
-function command(at: string, what: string, severity: Severity = 'medium'): Placed {
+function command(at: string, what: string, severity: Severity = 'medium'): PlacedPod {
   const advice = 'Read it in the diff. With another command, the same image can do anything.'
   return { ruleId: 'release.command', severity, at, what, advice }
 }
@@ -123,7 +131,7 @@ const commandPlaces = [
 ]
 
 /** Commands can hold passwords, so none is quoted. */
-function* checkCommand(old: Members, container: Part): Generator<Placed> {
+function* checkCommand(old: ReleaseMembers, container: ReleasePart): Generator<PlacedPod> {
   const { at, members } = container
   for (const place of ['command', ...commandPlaces]) {
     const [was, is] = [valueAt(old, place), valueAt(members, place)]
@@ -146,7 +154,7 @@ function differsInOptions(was: unknown, is: unknown): boolean {
   return isSame(others(was), others(is))
 }
 
-function* checkGuards(old: Members, container: Part): Generator<Placed> {
+function* checkGuards(old: ReleaseMembers, container: ReleasePart): Generator<PlacedPod> {
   // Many teams remove limits on processor time on purpose, because they cause throttling.
   for (const place of [...probes, 'resources.limits.memory']) {
     if (valueAt(old, place) == null || valueAt(container.members, place) != null) continue

@@ -4,8 +4,8 @@ import type { Json } from '../../../core/signing/index.js'
 import { contentOf } from '../changes/differences.js'
 import { shownNames } from '../changes/wording.js'
 import type { Severity } from '../subject.js'
-import type { Members } from './changed-releases.js'
-import type { Placed } from './pods.js'
+import type { ReleaseMembers } from './changed-releases.js'
+import type { PlacedPod } from './pods.js'
 
 /** A rule grants every combination of its lists, so one report expands only this many. */
 export interface GrantBudget {
@@ -14,7 +14,7 @@ export interface GrantBudget {
 
 export const newGrantBudget = (): GrantBudget => ({ left: 50_000 })
 
-function granted(at: string, what: string, severity: Severity): Placed {
+function granted(at: string, what: string, severity: Severity): PlacedPod {
   const advice = 'Grant only the verbs and resources that the program needs.'
   return { ruleId: 'release.rbac', severity, at, what, advice }
 }
@@ -27,11 +27,11 @@ const isSweeping = ([verb, , resource]: Grant): boolean =>
 
 /** `grave` is the severity of a sweeping grant. */
 export function* checkRole(
-  old: Members,
-  role: Members,
+  old: ReleaseMembers,
+  role: ReleaseMembers,
   grave: Severity,
   budget: GrantBudget,
-): Generator<Placed> {
+): Generator<PlacedPod> {
   if (
     role['aggregationRule'] != null &&
     textIn(role['aggregationRule']) !== textIn(old['aggregationRule'])
@@ -93,7 +93,11 @@ function isCovered([verb, group, resource, name]: Grant, had: ReadonlySet<string
   )
 }
 
-export function* checkBinding(old: Members, binding: Members, grave: Severity): Generator<Placed> {
+export function* checkBinding(
+  old: ReleaseMembers,
+  binding: ReleaseMembers,
+  grave: Severity,
+): Generator<PlacedPod> {
   const isSameRole = textIn(old['roleRef']) === textIn(binding['roleRef'])
   const idOf = (subject: unknown): string => {
     const { kind, namespace, name } = membersOf(subject)

@@ -12,7 +12,7 @@ import {
   type ChangeFeature,
   type FeatureName,
   type Features,
-  type Reason,
+  type FeatureReason,
 } from './features.js'
 import { sigmoid } from './portable-math.js'
 import type { Subject } from '../subject.js'
@@ -29,7 +29,7 @@ interface ChangeAssessment {
   /** The SHA-256 of the model. The same history gives the same digest. */
   readonly modelDigest: string
   /** The features with the largest effect on the estimate. */
-  readonly reasons: readonly Reason[]
+  readonly reasons: readonly FeatureReason[]
   readonly features: Features
 }
 
@@ -85,7 +85,7 @@ export interface DeploymentAssessment {
   /** The probability that the code introduces a fault, in parts per million, calibrated on the training projects. */
   readonly chancePpm: number
   readonly modelDigest: string
-  readonly reasons: readonly Reason<ChangeFeature>[]
+  readonly reasons: readonly FeatureReason<ChangeFeature>[]
   readonly features: Features<ChangeFeature>
 }
 

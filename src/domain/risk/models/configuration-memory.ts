@@ -4,7 +4,7 @@ import { isObject } from '../../../base/unknown-json.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
 import { magnitude } from './portable-math.js'
 import { memoized } from '../memoized.js'
-import { isSame, type Edit } from '../subject.js'
+import { isSame, type RiskEdit } from '../subject.js'
 import { ChangeMemory, type TouchedFile } from './change-memory.js'
 import type { Features } from './features.js'
 
@@ -12,7 +12,7 @@ export interface ConfigurationChange {
   readonly author: string
   /** Log time, in milliseconds since the Unix epoch. */
   readonly at: number
-  readonly edits: readonly Edit[]
+  readonly edits: readonly RiskEdit[]
 }
 
 const hourMs = 60 * 60 * 1000
@@ -62,7 +62,7 @@ export class ConfigurationMemory {
   }
 
   /** Returns true if the edit restores the value from before the path's last change. */
-  #restores({ path, after }: Edit): boolean {
+  #restores({ path, after }: RiskEdit): boolean {
     return this.#earlier.has(path) && isSame(this.#earlier.get(path), after)
   }
 
@@ -81,7 +81,7 @@ interface Diff {
 }
 
 /** Cached, because every analysis sees the same history. */
-const diffs = new WeakMap<readonly Edit[], Diff>()
+const diffs = new WeakMap<readonly RiskEdit[], Diff>()
 
 function diffOf({ edits }: ConfigurationChange): Diff {
   let diff = diffs.get(edits)
@@ -97,7 +97,7 @@ function diffOf({ edits }: ConfigurationChange): Diff {
   return diff
 }
 
-function touchedFile({ path, before, after }: Edit): TouchedFile {
+function touchedFile({ path, before, after }: RiskEdit): TouchedFile {
   const [old, next] = [leavesOf(before), leavesOf(after)]
   const { service, folder } = placeOf(path)
   return {

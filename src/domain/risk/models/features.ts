@@ -52,7 +52,7 @@ const featureMeanings: Readonly<Record<FeatureName, string>> = {
 }
 
 /** One feature's contribution to an estimate. It uses integers, because signed data has no fractions. */
-export interface Reason<Name extends FeatureName = FeatureName> {
+export interface FeatureReason<Name extends FeatureName = FeatureName> {
   readonly feature: Name
   readonly meaning: string
   /** The feature's value, in thousandths. */
@@ -68,7 +68,7 @@ export function reasonsOf<Name extends FeatureName>(
   names: readonly Name[],
   features: Features<Name>,
   contributions: readonly number[],
-): readonly Reason<Name>[] {
+): readonly FeatureReason<Name>[] {
   return names
     .map((feature, at) => ({
       feature,

@@ -1,11 +1,11 @@
 /** Reports a number that moved far in the direction that hurts, became zero or unbounded, or has a wrong unit. */
-import type { Wording } from '../changes/wording.js'
+import type { RiskWording } from '../changes/wording.js'
 import type { Severity } from '../subject.js'
 import { anyOf, change, rounded, type ChangedSetting } from './changed-setting.js'
 import { hasMagnitude, purposeOf, type Purpose } from './purposes.js'
 import { inSameUnit, type Dimension, type Quantity } from './read-quantity.js'
 
-export function checkAmount(setting: ChangedSetting): Wording | undefined {
+export function checkAmount(setting: ChangedSetting): RiskWording | undefined {
   const { from, to } = setting
   if (from === undefined || /^(enable|disable|use|is) /.test(setting.name)) return undefined
   const purpose = purposeOf(setting)
@@ -19,7 +19,7 @@ export function checkAmount(setting: ChangedSetting): Wording | undefined {
 const stepwise =
   'Check the number and its unit. If it is meant, get there in steps and watch the effect.'
 
-function said(ruleId: string, what: string, severity: Severity = 'medium'): Wording {
+function said(ruleId: string, what: string, severity: Severity = 'medium'): RiskWording {
   return { ruleId, severity, what, advice: stepwise }
 }
 
@@ -30,7 +30,7 @@ function checkUnbounded(
   { after }: ChangedSetting,
   from: Quantity,
   purpose: Purpose,
-): Wording | undefined {
+): RiskWording | undefined {
   if (from.number <= 0 || purpose.unbounded === undefined || !noLimit.test(after)) return undefined
   return {
     ...said(purpose.ruleId ?? 'quantity.unbounded', `removes the bound: ${purpose.unbounded}`),
@@ -38,9 +38,13 @@ function checkUnbounded(
   }
 }
 
-function checkUnit({ name }: ChangedSetting, from: Quantity, to: Quantity): Wording | undefined {
+function checkUnit(
+  { name }: ChangedSetting,
+  from: Quantity,
+  to: Quantity,
+): RiskWording | undefined {
   if (from.number <= 0 || to.number <= 0) return undefined
-  const wrong = (what: string): Wording => ({
+  const wrong = (what: string): RiskWording => ({
     ...said('quantity.unit', what),
     advice: 'Check which unit the program assumes, and write the unit if it takes one.',
   })
@@ -74,7 +78,7 @@ function checkMove(
   from: Quantity,
   to: Quantity,
   purpose: Purpose,
-): Wording | undefined {
+): RiskWording | undefined {
   const { ruleId, zero, one } = purpose
   if (from.number <= 0) return undefined
   if (to.number < 0) {

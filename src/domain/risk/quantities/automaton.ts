@@ -8,12 +8,12 @@ import { maxOf, pushAll } from '../../../base/lists.js'
 /** One bit for each ASCII character, and one for all others. */
 export type Characters = bigint
 
-export interface State {
+export interface AutomatonState {
   readonly characters: Characters
   /** A state is listed twice if there are two ways to it. */
-  readonly next: State[]
+  readonly next: AutomatonState[]
   /** Those of `next` that do not leave the outermost repetition around this state. */
-  readonly nextInLoop: State[]
+  readonly nextInLoop: AutomatonState[]
   readonly index: number
 }
 
@@ -30,8 +30,8 @@ export function spend(budget: Budget, steps: number): void {
 }
 
 interface Part {
-  readonly first: readonly State[]
-  readonly last: readonly State[]
+  readonly first: readonly AutomatonState[]
+  readonly last: readonly AutomatonState[]
   readonly isOptional: boolean
 }
 
@@ -41,9 +41,13 @@ const nothing: Part = { first: [], last: [], isOptional: true }
 const manyTimes = 10
 
 /** Assertions and backreferences are left out, so the automaton accepts at least what the pattern does. */
-export function statesOf(pattern: AST.Pattern, budget: Budget): readonly State[] {
-  const states: State[] = []
-  const link = (from: readonly State[], to: readonly State[], isInLoop: boolean): void => {
+export function statesOf(pattern: AST.Pattern, budget: Budget): readonly AutomatonState[] {
+  const states: AutomatonState[] = []
+  const link = (
+    from: readonly AutomatonState[],
+    to: readonly AutomatonState[],
+    isInLoop: boolean,
+  ): void => {
     spend(budget, 1 + from.length * to.length)
     for (const state of from) {
       pushAll(state.next, to)
@@ -155,9 +159,9 @@ function charactersOf(node: AST.Node): Characters {
 }
 
 /** Returns true if one text can go round a repetition in two ways, which takes exponential time: `(a+)+`, `(a|aa)*`. */
-export function isExponential(states: readonly State[], budget: Budget): boolean {
+export function isExponential(states: readonly AutomatonState[], budget: Budget): boolean {
   const seen = new Set<number>()
-  const pairs = states.map((state): readonly [State, State] => [state, state])
+  const pairs = states.map((state): readonly [AutomatonState, AutomatonState] => [state, state])
   // The list grows while it is read, by each pair of different states that one text leads to.
   for (const [one, other] of pairs) {
     spend(budget, one.nextInLoop.length * other.nextInLoop.length)
@@ -179,11 +183,11 @@ export function isExponential(states: readonly State[], budget: Budget): boolean
  * at worst the length of the text to that power. `isAdjacent` says that two of them have nothing in between.
  */
 export function longestChain(
-  states: readonly State[],
+  states: readonly AutomatonState[],
   budget: Budget,
 ): { readonly length: number; readonly isAdjacent: boolean } {
   const loops = states.filter((state) => state.next.includes(state) && isWide(state.characters))
-  const lengths = new Map<State, number>()
+  const lengths = new Map<AutomatonState, number>()
   let isAdjacent = false
   for (const [at, loop] of loops.entries()) {
     spend(budget, at)
@@ -199,7 +203,7 @@ const isWide = (characters: Characters): boolean =>
   characters.toString(2).replaceAll('0', '').length >= 10
 
 /** Returns true if characters that both repetitions match lead from the first to the second. */
-function shares(first: State, second: State, budget: Budget): boolean {
+function shares(first: AutomatonState, second: AutomatonState, budget: Budget): boolean {
   const common = first.characters & second.characters
   if (!isWide(common)) return false
   const reached = new Set([first])

@@ -1,7 +1,7 @@
 /** A changed single value with the names that say what it is for, as the rules of this folder read it. */
 import { isPinName, isSecretGroup, isSecretName } from '../../../base/secret-names.js'
-import type { ChangedLeaf, Place } from '../changes/differences.js'
-import { shown, type Wording } from '../changes/wording.js'
+import type { ChangedLeaf, DifferencePlace } from '../changes/differences.js'
+import { shown, type RiskWording } from '../changes/wording.js'
 import { memoized } from '../memoized.js'
 import { wordsOf } from '../values/names.js'
 import { readQuantity, type Quantity } from './read-quantity.js'
@@ -41,7 +41,7 @@ export function changedSetting(leaf: ChangedLeaf): ChangedSetting | undefined {
 
 const namesMax = 6
 
-function namesOf(leaf: Place): readonly string[] {
+function namesOf(leaf: DifferencePlace): readonly string[] {
   const names: string[] = []
   let place = leaf
   for (; place.parent !== undefined && names.length < namesMax; place = place.parent) {
@@ -71,7 +71,7 @@ export function anyOf(alternatives: string): RegExp {
 }
 
 /** Starts the message with the old and the new value. */
-export function change(setting: ChangedSetting, wording: Wording): Wording {
+export function change(setting: ChangedSetting, wording: RiskWording): RiskWording {
   const { leaf, before, after, from, to } = setting
   // A lifetime of tokens is no token, so numbers are shown under any name that is not that of a secret itself.
   const old = from === undefined ? shown(leaf, leaf.before) : (before ?? '')

@@ -6,9 +6,9 @@ import {
   type ChangedLeaf,
   type ChangedRecord,
   type Node,
-  type Place,
+  type DifferencePlace,
 } from '../changes/differences.js'
-import { findingAt, type Wording } from '../changes/wording.js'
+import { findingAt, type RiskWording } from '../changes/wording.js'
 import type { Finding, Subject } from '../subject.js'
 import { checkAmount } from './amounts.js'
 import { changedSetting, phraseOf, type ChangedSetting } from './changed-setting.js'
@@ -20,7 +20,7 @@ import { checkSwitch } from './switches.js'
 import { checkVersion } from './versions.js'
 import { checkWeights, weightName } from './weights.js'
 
-type Check = (setting: ChangedSetting) => Wording | undefined
+type Check = (setting: ChangedSetting) => RiskWording | undefined
 
 export function findQuantityFaults(
   subject: Pick<Subject, 'edits' | 'configuration'>,
@@ -40,11 +40,14 @@ export function findQuantityFaults(
     pattern,
   ]
   const findings: Finding[] = []
-  const report = (place: Pick<Place, 'path' | 'inside'>, wording: Wording | undefined): void => {
+  const report = (
+    place: Pick<DifferencePlace, 'path' | 'inside'>,
+    wording: RiskWording | undefined,
+  ): void => {
     if (wording !== undefined) findings.push(findingAt(place, wording))
   }
   // Documents under /sys/ have their own rules.
-  const isOurs = ({ path }: Place): boolean => !`${path}/`.startsWith('/sys/')
+  const isOurs = ({ path }: DifferencePlace): boolean => !`${path}/`.startsWith('/sys/')
   const ours = leaves.filter(isOurs)
   // The finding about a group stands for those about its members.
   const reported = new Set<Json | undefined>()
@@ -68,10 +71,10 @@ export function findQuantityFaults(
 /** Bounds the time of one report. `extent.many-values` reports a larger change. */
 const valuesMax = 5000
 
-function worstOf(leaf: ChangedLeaf, checks: readonly Check[]): Wording | undefined {
+function worstOf(leaf: ChangedLeaf, checks: readonly Check[]): RiskWording | undefined {
   const setting = changedSetting(leaf)
   if (setting === undefined) return undefined
-  let remark: Wording | undefined
+  let remark: RiskWording | undefined
   for (const check of checks) {
     const found = check(setting)
     if (found === undefined) continue
@@ -82,7 +85,7 @@ function worstOf(leaf: ChangedLeaf, checks: readonly Check[]): Wording | undefin
 }
 
 /** Debugging, shrinking and prereleases are what a development environment is for. Mistakes still count there. */
-function isExperiment({ names, context, name }: ChangedSetting, { ruleId }: Wording): boolean {
+function isExperiment({ names, context, name }: ChangedSetting, { ruleId }: RiskWording): boolean {
   // A few instances that try the next release come and go.
   if (
     /^quantity\.(cut|zero)$/.test(ruleId) &&

@@ -1,6 +1,6 @@
 /** Reports numbers that their quantity cannot have, and numbers whose meaning is known well enough to need no factor. */
 import { memberOf } from '../changes/differences.js'
-import type { Wording } from '../changes/wording.js'
+import type { RiskWording } from '../changes/wording.js'
 import { anyOf, change, type ChangedSetting } from './changed-setting.js'
 import type { Quantity } from './read-quantity.js'
 
@@ -25,7 +25,7 @@ const mayExceed = anyOf(
   'surge | growth | increase | zoom | scale | overcommit | gc | maximum | markup | burst | cpu quota | factor',
 )
 
-export function checkRange(setting: ChangedSetting): Wording | undefined {
+export function checkRange(setting: ChangedSetting): RiskWording | undefined {
   const { name, from, to } = setting
   if (to === undefined) return undefined
   const isShare = to.amounts.share !== undefined || /(^| )utili[sz]ation$/.test(name)
@@ -54,7 +54,7 @@ const rollout = anyOf(
   'roll ?outs? | rolling | canary | ramp\\w* | waves? | stages? | release | deploy\\w* | experiments? | flags? | features? | exposure',
 )
 
-export function checkStep(setting: ChangedSetting): Wording | undefined {
+export function checkStep(setting: ChangedSetting): RiskWording | undefined {
   const { name, context, from, to } = setting
   const [was = 0, is = 0] = (from && to && inPercent(setting, from, to)) ?? []
   const isDown = was <= 50 && is >= 75 && disruption.test(name)

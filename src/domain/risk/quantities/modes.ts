@@ -1,5 +1,5 @@
 /** Reports a word that selects a riskier way of working than the old one. */
-import type { Wording } from '../changes/wording.js'
+import type { RiskWording } from '../changes/wording.js'
 import { anyOf, change, phraseOf, type ChangedSetting } from './changed-setting.js'
 
 interface Mode {
@@ -67,7 +67,7 @@ const compiled = modes.map(({ from = '.+', to, ...rest }) => ({
   to: new RegExp(`^(${to})$`),
 }))
 
-export function checkMode(setting: ChangedSetting): Wording | undefined {
+export function checkMode(setting: ChangedSetting): RiskWording | undefined {
   const { names, name, before, after } = setting
   if (before === undefined || Math.max(before.length, after.length) > 40) return undefined
   const [old, now] = [phraseOf(before), phraseOf(after)]

@@ -1,6 +1,6 @@
 /** Reports a regular expression that backtracks or does not compile. It is never run. */
 import { RegExpParser, RegExpSyntaxError, type AST } from '@eslint-community/regexpp'
-import { shown, type Wording } from '../changes/wording.js'
+import { shown, type RiskWording } from '../changes/wording.js'
 import type { Severity } from '../subject.js'
 import { isExponential, longestChain, spend, statesOf, TooLarge, type Budget } from './automaton.js'
 import { anyOf, type ChangedSetting } from './changed-setting.js'
@@ -20,7 +20,7 @@ const patternName = anyOf(
 const regexSyntax = /\\[dwsSW.]|\(\?[:i]|[\])][*+]|\.[*+]|\]\{\d|^\^|\)\{\d|\|\)?\$?$/
 const unmistakable = /^\^|\\[dws][*+]|\(\?:|[*+]\)[*+]|\][*+]/
 
-export function checkPattern(setting: ChangedSetting, budget: Budget): Wording | undefined {
+export function checkPattern(setting: ChangedSetting, budget: Budget): RiskWording | undefined {
   const { leaf, name, before = '', after } = setting
   if (typeof leaf.after !== 'string') return undefined
   const isNamed = regexName.test(name)
@@ -36,7 +36,7 @@ export function checkPattern(setting: ChangedSetting, budget: Budget): Wording |
   return { ...fault, what: `${shown(leaf, after)} ${fault.what}` }
 }
 
-const fault = (name: string, severity: Severity, what: string, advice: string): Wording => ({
+const fault = (name: string, severity: Severity, what: string, advice: string): RiskWording => ({
   ruleId: `pattern.${name}`,
   severity,
   what,
@@ -70,7 +70,7 @@ const unchecked = fault(
   'Try it on a long text that almost matches.',
 )
 
-function faultOf(text: string, budget: Budget): Wording | undefined {
+function faultOf(text: string, budget: Budget): RiskWording | undefined {
   if (text.length > lengthMax || budget.steps <= 0) return unchecked
   const granted = Math.min(stepsMax, budget.steps)
   const own = { steps: granted }
@@ -116,7 +116,7 @@ function inJavaScript(text: string): string {
     .replace(/\\[zZ]$/, '$')
 }
 
-function costOf(pattern: AST.Pattern, budget: Budget): Wording | undefined {
+function costOf(pattern: AST.Pattern, budget: Budget): RiskWording | undefined {
   const states = statesOf(pattern, budget)
   if (isExponential(states, budget)) return exponential
   const { length, isAdjacent } = longestChain(states, budget)

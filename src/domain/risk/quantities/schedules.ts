@@ -1,6 +1,6 @@
 /** Reports a cron schedule that runs far more often, or never. */
 import { CronPattern } from 'croner'
-import type { Wording } from '../changes/wording.js'
+import type { RiskWording } from '../changes/wording.js'
 import { anyOf, change, rounded, type ChangedSetting } from './changed-setting.js'
 import { readQuantity } from './read-quantity.js'
 
@@ -10,10 +10,10 @@ interface Schedule {
 
 const scheduleName = anyOf('cron\\w* | schedules?')
 
-export function checkSchedule(setting: ChangedSetting): Wording | undefined {
+export function checkSchedule(setting: ChangedSetting): RiskWording | undefined {
   const { name, before = '', after } = setting
   const [old, now] = [readSchedule(before), readSchedule(after)]
-  const said = (ruleId: string, what: string, isGrave = true): Wording =>
+  const said = (ruleId: string, what: string, isGrave = true): RiskWording =>
     change(setting, {
       ruleId,
       severity: isGrave ? 'medium' : 'low',

@@ -1,5 +1,5 @@
 /** Reports a safeguard that is turned off, and a dangerous switch that is turned on. */
-import type { Wording } from '../changes/wording.js'
+import type { RiskWording } from '../changes/wording.js'
 import { readSwitch } from '../values/read-value.js'
 import { anyOf, change, type ChangedSetting } from './changed-setting.js'
 
@@ -89,7 +89,7 @@ export function isKnownSwitch(name: string): boolean {
   return cosmetic.test(name) || [...safeguards, ...dangers].some(([pattern]) => pattern.test(name))
 }
 
-export function checkSwitch(setting: ChangedSetting): Wording | undefined {
+export function checkSwitch(setting: ChangedSetting): RiskWording | undefined {
   const { leaf, name, context, before, after } = setting
   const [was, is] = [readSwitch(before), readSwitch(after)]
   if (is === undefined || was === is || leaf.within !== 'kept' || leaf.isItem) return undefined

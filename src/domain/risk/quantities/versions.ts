@@ -2,7 +2,7 @@
 import coerce from 'semver/functions/coerce.js'
 import type SemVer from 'semver/classes/semver.js'
 import validRange from 'semver/ranges/valid.js'
-import type { Wording } from '../changes/wording.js'
+import type { RiskWording } from '../changes/wording.js'
 import type { Severity } from '../subject.js'
 import { anyOf, change, type ChangedSetting } from './changed-setting.js'
 
@@ -17,7 +17,7 @@ const versionName =
   /(^| )(versions?|tag|images?|ref|revision|release|chart|runtime|firmware|build)$|^from$/
 const packages = anyOf('dependencies | packages | requirements | versions | plugins | images')
 
-export function checkVersion(setting: ChangedSetting): Wording | undefined {
+export function checkVersion(setting: ChangedSetting): RiskWording | undefined {
   const { name, names, before, after } = setting
   if (before === undefined || Math.max(before.length, after.length) > 300) return undefined
   // What follows the colon of a URL is a port.
@@ -53,7 +53,7 @@ function floats(tag: string): boolean {
 
 const isOpen = (tag: string): boolean => /^(\*|x|>[^<]*)$/.test(tag) || moving.test(tag)
 
-function checkPin(old: Reference, now: Reference): Wording | undefined {
+function checkPin(old: Reference, now: Reference): RiskWording | undefined {
   const wasPinned = old.hasDigest || (/\d/.test(old.tag) && !floats(old.tag))
   const isLooser = wasPinned
     ? floats(now.tag)
@@ -81,12 +81,12 @@ function versionOf(tag: string): SemVer | null {
   return coerce((dated ?? digits).replace(/\b0+(?=\d)/g, ''))
 }
 
-function back(what: string, severity: Severity = 'medium'): Wording {
+function back(what: string, severity: Severity = 'medium'): RiskWording {
   const advice = 'Check the number. Older code may not read data that newer code has written.'
   return { ruleId: 'version.back', severity, what, advice }
 }
 
-function checkDistance(before: string, after: string): Wording | undefined {
+function checkDistance(before: string, after: string): RiskWording | undefined {
   const [old, now] = [versionOf(before), versionOf(after)]
   if (old === null || now === null) return undefined
   const isDated = old.major >= 2000 && old.major < 2100

@@ -1,7 +1,12 @@
 /** Reports shares that no longer add up, and traffic that moves to one place or to none. */
 import type { Json } from '../../../core/signing/index.js'
-import { isList, isRecord, type Place, type Sides } from '../changes/differences.js'
-import { shownNames, type Wording } from '../changes/wording.js'
+import {
+  isList,
+  isRecord,
+  type DifferencePlace,
+  type DifferenceSides,
+} from '../changes/differences.js'
+import { shownNames, type RiskWording } from '../changes/wording.js'
 import { anyOf, phraseOf, rounded } from './changed-setting.js'
 import { readQuantity } from './read-quantity.js'
 
@@ -15,7 +20,10 @@ const release = /blue|green|canary|stable|old|new|current|next|v\d|control|treat
 
 type Weights = ReadonlyMap<string, number>
 
-export function checkWeights(place: Pick<Place, 'name'>, group: Sides<Json>): Wording | undefined {
+export function checkWeights(
+  place: Pick<DifferencePlace, 'name'>,
+  group: DifferenceSides<Json>,
+): RiskWording | undefined {
   const name = place.name.join(' ')
   if (stages.test(name)) return undefined
   const before = weightsIn(name, group.before)
@@ -23,7 +31,7 @@ export function checkWeights(place: Pick<Place, 'name'>, group: Sides<Json>): Wo
   const after = weightsIn(name, group.after)
   const [was, is] = [sumOf(before), sumOf(after)]
   if (was <= 0 || after.size === 0) return undefined
-  const said = (what: string, isGrave = true): Wording => ({
+  const said = (what: string, isGrave = true): RiskWording => ({
     ruleId: 'quantity.weights',
     severity: isGrave ? 'medium' : 'low',
     what,

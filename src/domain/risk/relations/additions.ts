@@ -1,5 +1,5 @@
 /** Finds a new value that lacks the partner which the values beside it have. */
-import { nameOf, shownAt, weights, type Break } from './breaks.js'
+import { relatedName, shownAt, weights, type Break } from './breaks.js'
 import {
   isLabel,
   isMatched,
@@ -87,6 +87,6 @@ function unlabelled(index: Occurrences, one: Occurrence): Break | undefined {
     .flatMap((term) => (term.state === 'kept' && term.usage !== 'key' ? labelsOf(term) : []))
   const other = met?.node.parent
   if (other === undefined || labelsOf(one).length > 0) return undefined
-  const what = `${shownAt(one.value, node)} is not in ${nameOf(other, node)}, which it selected`
+  const what = `${shownAt(one.value, node)} is not in ${relatedName(other, node)}, which it selected`
   return { ruleId: 'reference.mismatch', node, other, weight: sure, what }
 }

@@ -1,16 +1,16 @@
 /** The index of the quantities around a change, each with its dimension. */
 import { groupedBy } from '../../../base/grouped-by.js'
 import type { Json } from '../../../core/signing/index.js'
-import { isList, type Node, type Sides } from '../changes/differences.js'
+import { isList, type Node, type DifferenceSides } from '../changes/differences.js'
 import type { Tree } from '../changes/tree.js'
 import { phraseOf } from '../quantities/changed-setting.js'
 import { readQuantity, type Quantity } from '../quantities/read-quantity.js'
 import { isProse } from '../structure/meanings.js'
 import { wordsOf } from '../values/names.js'
 import { boundedThing } from './known-orders.js'
-import { keysOf, textOf, topicsOf } from './places.js'
+import { keysOf, placeText, topicsOf } from './places.js'
 
-export interface Amount extends Sides<Quantity> {
+export interface RelatedAmount extends DifferenceSides<Quantity> {
   readonly node: Node
   readonly after: Quantity
   /** The words of its own key, of its last two keys and of its last three, joined by spaces. */
@@ -19,22 +19,25 @@ export interface Amount extends Sides<Quantity> {
 
 export class Amounts {
   readonly tree: Tree
-  readonly #at = new Map<Node, Amount | undefined>()
-  readonly #among = new Map<readonly Node[], readonly Amount[]>()
-  readonly #kinds = new Map<readonly Amount[], ReadonlyMap<string, readonly { each: Amount }[]>>()
+  readonly #at = new Map<Node, RelatedAmount | undefined>()
+  readonly #among = new Map<readonly Node[], readonly RelatedAmount[]>()
+  readonly #kinds = new Map<
+    readonly RelatedAmount[],
+    ReadonlyMap<string, readonly { each: RelatedAmount }[]>
+  >()
   readonly #bounds = new Map<Node, ReadonlyMap<string | undefined, readonly Node[]>>()
 
   constructor(tree: Tree) {
     this.tree = tree
   }
 
-  at(node: Node): Amount | undefined {
+  at(node: Node): RelatedAmount | undefined {
     if (!this.#at.has(node)) this.#at.set(node, this.#read(node))
     return this.#at.get(node)
   }
 
   /** Yields the amounts of each enclosing record, from the nearest on. */
-  *around({ node }: Amount): Iterable<readonly Amount[]> {
+  *around({ node }: RelatedAmount): Iterable<readonly RelatedAmount[]> {
     for (const nodes of this.tree.around(node)) {
       const amounts = this.#among.get(nodes) ?? nodes.flatMap((each) => this.at(each) ?? [])
       this.#among.set(nodes, amounts)
@@ -43,7 +46,7 @@ export class Amounts {
   }
 
   /** Returns the amounts around one that have its dimension. Plain numbers must have a word in common instead. */
-  comparableTo(one: Amount): readonly Amount[] {
+  comparableTo(one: RelatedAmount): readonly RelatedAmount[] {
     const near = [...this.around(one)].flatMap((amounts) => {
       const groups =
         this.#kinds.get(amounts) ??
@@ -58,7 +61,7 @@ export class Amounts {
   }
 
   /** Returns the members of an amount's record that bound the same thing, however large the record is. */
-  boundsBeside({ node: { key, parent } }: Amount): readonly Node[] {
+  boundsBeside({ node: { key, parent } }: RelatedAmount): readonly Node[] {
     const thing = boundedThing(phraseOf(key))
     if (thing === undefined || parent === undefined) return []
     const bounds =
@@ -68,13 +71,13 @@ export class Amounts {
     return bounds.get(thing) ?? []
   }
 
-  #read(node: Node): Amount | undefined {
+  #read(node: Node): RelatedAmount | undefined {
     // A quorum depends on the length of a list of members.
     const isGroup =
       isList(node.after) &&
       /(members|nodes|voters|servers|brokers|peers|replicas|seeds)$/i.test(node.key)
     const read = (side: Json | undefined): Quantity | undefined =>
-      quantityAt(node, isGroup && isList(side) ? String(side.length) : textOf(side))
+      quantityAt(node, isGroup && isList(side) ? String(side.length) : placeText(side))
     const after = read(node.after)
     if (after === undefined || !(isGroup || this.tree.isValue(node))) return undefined
     const phrases = keysOf(node, 3).map(phraseOf)
@@ -85,7 +88,7 @@ export class Amounts {
   }
 }
 
-function kindsOf({ after, node }: Amount): readonly string[] {
+function kindsOf({ after, node }: RelatedAmount): readonly string[] {
   const dimensions = Object.keys(after.amounts).filter((name) => name !== 'count')
   return dimensions.length > 0 ? dimensions : topicsOf(node.key).map((word) => `${word} count`)
 }

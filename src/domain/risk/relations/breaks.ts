@@ -1,7 +1,7 @@
 /** A relation between two places that held before a change, and does not after it. */
 import type { Node } from '../changes/differences.js'
 import { isHidden, shown, shownPlace } from '../changes/wording.js'
-import { textOf, wordsAt } from './places.js'
+import { placeText, wordsAt } from './places.js'
 
 export interface Break {
   readonly ruleId: string
@@ -20,7 +20,7 @@ export interface Break {
 export const weights = { none: 0, possible: 1, likely: 2, sure: 3 } as const
 
 /** Names the other end for somebody who is looking at `from`. */
-export function nameOf(other: Node, from: Node): string {
+export function relatedName(other: Node, from: Node): string {
   const isHere = other.path === from.path && other.inside !== ''
   return shownPlace(isHere ? other.inside : `${other.path} ${other.inside}`.trim())
 }
@@ -31,7 +31,7 @@ export function shownAt(value: string, ...nodes: readonly Node[]): string {
   const isSecret = nodes.some((node) =>
     isHidden(
       { words: /^(secret.?)?name$/i.test(node.key) ? [] : wordsAt(node, 2) },
-      `${textOf(node.before)} ${textOf(node.after)}`,
+      `${placeText(node.before)} ${placeText(node.after)}`,
     ),
   )
   return isSecret ? '(hidden)' : shown({ words: [] }, value)

@@ -1,9 +1,15 @@
 /** Finds terms that were apart, and that a change makes equal or overlap. */
 import { isDenial, isDestructive, vocabulary } from '../structure/meanings.js'
-import { nameOf, shownAt, weights, type Break } from './breaks.js'
+import { relatedName, shownAt, weights, type Break } from './breaks.js'
 import type { Occurrences } from './occurrences.js'
 import type { Occurrence } from './read-occurrences.js'
-import { areInSimilarEntries, divergingAncestors, sharedWords, textOf, wordsAt } from './places.js'
+import {
+  areInSimilarEntries,
+  divergingAncestors,
+  sharedWords,
+  placeText,
+  wordsAt,
+} from './places.js'
 import { covers } from './terms.js'
 
 const othersMax = 16
@@ -26,7 +32,7 @@ export function findClashes(index: Occurrences): readonly Break[] {
         node: one.node,
         other: other.node,
         weight: weights.sure,
-        what: `${own} ${relation} of ${nameOf(other.node, one.node)}`,
+        what: `${own} ${relation} of ${relatedName(other.node, one.node)}`,
         advice: 'Keep the two apart, as they were.',
       }
     })
@@ -142,5 +148,5 @@ function mustDiffer(index: Occurrences, one: Occurrence, other: Occurrence): boo
     isSecondary(wordsAt(node, 1)),
   )
   // Two URLs with a path, such as `postgres://db/shop`, are not meant to be equal side by side.
-  return own !== its || (one.kind === 'url' && /\w\/\w/.test(textOf(one.node.after)) && isBeside)
+  return own !== its || (one.kind === 'url' && /\w\/\w/.test(placeText(one.node.after)) && isBeside)
 }

@@ -4,7 +4,7 @@ import { isScalar, type Node } from '../changes/differences.js'
 import { isChanged } from '../changes/tree.js'
 import { isTuned } from '../quantities/purposes.js'
 import { wordsOf } from '../values/names.js'
-import { nameOf, shownAt, weights, type Break } from './breaks.js'
+import { relatedName, shownAt, weights, type Break } from './breaks.js'
 import type { Occurrences } from './occurrences.js'
 import {
   areInSimilarEntries,
@@ -14,7 +14,7 @@ import {
   divergingAncestors,
   isInSameService,
   sharedWords,
-  textOf,
+  placeText,
   wordsAt,
 } from './places.js'
 import { isDistinctive } from './terms.js'
@@ -35,7 +35,7 @@ const spellingOf = (value: Node['before']): string =>
 function isSetting({ key, parent, after }: Node): boolean {
   return (
     !/(labels|selector)$/i.test(parent?.key ?? '') &&
-    !(isTuned(key) && /^[\d.]/.test(textOf(after)))
+    !(isTuned(key) && /^[\d.]/.test(placeText(after)))
   )
 }
 
@@ -76,7 +76,7 @@ function leftBehind(index: Occurrences, node: Node, other: Node, copies: readonl
     node,
     other,
     weight: weightOf(index, node, other, copies),
-    what: `${was} -> ${is}, but ${nameOf(other, node)} still has ${was}`,
+    what: `${was} -> ${is}, but ${relatedName(other, node)} still has ${was}`,
     holds: (own, its) => spellingOf(own) === spellingOf(its),
   }
 }
@@ -159,7 +159,7 @@ function repeated({ tree, values }: Occurrences, node: Node, other: Node): reado
       node,
       other,
       weight: signs.every(Boolean) ? weights.sure : weights.possible,
-      what: `${shownAt(text, node, other)} is also the value of ${nameOf(other, node)}, and each entry had its own`,
+      what: `${shownAt(text, node, other)} is also the value of ${relatedName(other, node)}, and each entry had its own`,
       advice: 'Give each entry its own value.',
     },
   ]

@@ -2,10 +2,10 @@
 import { isRecord, type Node } from '../changes/differences.js'
 import type { Tree } from '../changes/tree.js'
 import { readSwitch } from '../values/read-value.js'
-import { nameOf, shownAt, weights, type Break } from './breaks.js'
+import { relatedName, shownAt, weights, type Break } from './breaks.js'
 import type { Occurrences } from './occurrences.js'
 import { defines, type Occurrence } from './read-occurrences.js'
-import { areSameSetting, siblingsOf, divergingAncestors, textOf } from './places.js'
+import { areSameSetting, siblingsOf, divergingAncestors, placeText } from './places.js'
 import { isDistinctive } from './terms.js'
 
 /** These bound the work for one report. */
@@ -26,7 +26,7 @@ export function findBrokenUses(index: Occurrences, changed: readonly Node[]): re
 function isSwitchedOff({ key, before, after }: Node): boolean {
   if (!/^(enabled?|active|create|disabled)$/i.test(key)) return false
   const [was, is] = [before, after].map((side) =>
-    typeof side === 'boolean' ? side : readSwitch(textOf(side)),
+    typeof side === 'boolean' ? side : readSwitch(placeText(side)),
   )
   return is === /^d/i.test(key) && was === !is
 }
@@ -47,7 +47,7 @@ function stillUsed(index: Occurrences, node: Node): Break | undefined {
     return each.state === 'kept' && isUse && each.isWhole && own !== its
   })?.node
   if (other === undefined) return undefined
-  const what = `switches ${shownAt(name.value, name.node, other)} off, but ${nameOf(other, node)} still uses it`
+  const what = `switches ${shownAt(name.value, name.node, other)} off, but ${relatedName(other, node)} still uses it`
   return { ruleId: 'reference.dangling', node, other, weight: weights.sure, what }
 }
 
@@ -86,13 +86,13 @@ function otherType(index: Occurrences, now: Occurrence): Break | undefined {
     // In a failover, the entries change their parts together with the reference.
     if (first === undefined || earlier.some(({ before }) => before === other.after)) continue
     const [was, is] = [old, now].map(({ value }) => shownAt(value, now.node))
-    const [had, has] = [first.before, other.after].map((value) => shownAt(textOf(value), other))
+    const [had, has] = [first.before, other.after].map((value) => shownAt(placeText(value), other))
     return {
       ruleId: 'reference.mismatch',
       node: now.node,
       other,
       weight: weights.sure,
-      what: `${was} -> ${is}, but ${nameOf(other, now.node)} is ${has}, and was ${had} for the old one`,
+      what: `${was} -> ${is}, but ${relatedName(other, now.node)} is ${has}, and was ${had} for the old one`,
       advice: 'Check that the new one can do what the old one did.',
     }
   }
@@ -120,14 +120,14 @@ function nearMatch(index: Occurrences, entry: Node): Break | undefined {
   const [nearest = []] = differences.sort((a, b) => a.length - b.length)
   const [{ node, other } = {}, ...more] = nearest
   if (node === undefined || other?.after === undefined || more.length > 0) return undefined
-  const [own, its] = [node, other].map(({ after }) => shownAt(textOf(after), node, other))
+  const [own, its] = [node, other].map(({ after }) => shownAt(placeText(after), node, other))
   return {
     ruleId: 'reference.mismatch',
     node,
     other,
     // The entries of one file often differ in just one field.
     weight: node.path === other.path ? weights.possible : weights.sure,
-    what: `${own} is not the ${its} of ${nameOf(other, node)}, although the other fields match`,
+    what: `${own} is not the ${its} of ${relatedName(other, node)}, although the other fields match`,
     advice: 'Check whether the two entries have to be equal.',
   }
 }

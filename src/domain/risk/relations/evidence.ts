@@ -1,13 +1,13 @@
 /** Weighs a relation by whether it held in earlier versions, and whether it holds in other environments. */
 import type { Json } from '../../../core/signing/index.js'
 import type { Node } from '../changes/differences.js'
-import { Tree, type Compared } from '../changes/tree.js'
+import { Tree, type ComparedTree } from '../changes/tree.js'
 import type { PastChange } from '../subject.js'
 import { didHarm } from '../values/accepted-values.js'
 import type { Break } from './breaks.js'
-import { textOf } from './places.js'
+import { placeText } from './places.js'
 
-export interface EvidenceSource extends Compared {
+export interface RelationSource extends ComparedTree {
   readonly history?: readonly PastChange[]
 }
 
@@ -19,7 +19,7 @@ const versionsMax = 12
 const longMin = 5
 
 /** Returns a function that gives what to add to the weight of a break. It is negative if the relation is often broken. */
-export function evidenceOf(source: EvidenceSource): (found: Break) => number {
+export function evidenceOf(source: RelationSource): (found: Break) => number {
   // All versions share one tree, and so one budget.
   const tree = new Tree([])
   let environments: readonly string[] | undefined
@@ -47,8 +47,8 @@ export function evidenceOf(source: EvidenceSource): (found: Break) => number {
     if (agreeing.length * 2 < past.length + elsewhere.length) return -1
     // Values that were merely copied or left alone say less than values that moved together.
     const movedTogether =
-      agreeing.some(([own]) => !holds(own, textOf(other.before))) ||
-      agreeing.some(([, its]) => !holds(textOf(node.before), its))
+      agreeing.some(([own]) => !holds(own, placeText(other.before))) ||
+      agreeing.some(([, its]) => !holds(placeText(node.before), its))
     return movedTogether ? 2 : Number(agreeing.length >= longMin)
   }
 }
@@ -57,7 +57,7 @@ const environmentOf = (path: string): string => path.slice(0, path.indexOf('/', 
 
 /** Undoes the history of two paths, newest first. */
 function earlierVersions(
-  { history = [], configuration }: EvidenceSource,
+  { history = [], configuration }: RelationSource,
   one: Node,
   other: Node,
 ): readonly Version[] {
@@ -79,5 +79,5 @@ function textAt(tree: Tree, node: Node, value: Json | undefined): string {
     const parent = find(place.parent)
     return parent && tree.childrenOf(parent).find(({ inside }) => inside === place.inside)
   }
-  return textOf(find(node)?.after)
+  return placeText(find(node)?.after)
 }

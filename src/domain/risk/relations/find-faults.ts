@@ -11,7 +11,7 @@ import { weights, type Break } from './breaks.js'
 import { findClashes } from './clashes.js'
 import { findBrokenCopies } from './copies.js'
 import { findBrokenUses } from './entries.js'
-import { evidenceOf, type EvidenceSource } from './evidence.js'
+import { evidenceOf, type RelationSource } from './evidence.js'
 import { weighPairing } from './pairing.js'
 import { findBrokenLinks } from './links.js'
 import { findLoops } from './loops.js'
@@ -28,7 +28,7 @@ const weighedMax = 50
 const byWeight = (a: Break, b: Break): number => b.weight - a.weight
 
 /** A place gets one finding, for the surest of its relations. */
-export function findBrokenRelations(subject: EvidenceSource): readonly Finding[] {
+export function findBrokenRelations(subject: RelationSource): readonly Finding[] {
   const evidence = evidenceOf(subject)
   const weighed = breaksOf(subject)
     .map((found, at) =>
@@ -51,7 +51,7 @@ export function findBrokenRelations(subject: EvidenceSource): readonly Finding[]
 const known = new WeakMap<Tree, readonly Break[]>()
 
 /** Also returns the breaks that are too doubtful to report. The surest comes first. */
-export function breaksOf(subject: EvidenceSource): readonly Break[] {
+export function breaksOf(subject: RelationSource): readonly Break[] {
   const { tree, nodes } = differencesOf(subject)
   const earlier = known.get(tree)
   if (earlier !== undefined) return earlier

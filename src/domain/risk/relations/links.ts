@@ -4,7 +4,7 @@ import { isChanged, type Tree } from '../changes/tree.js'
 import { isDenial, isSelector, vocabulary } from '../structure/meanings.js'
 import { isMisspelling } from '../structure/removed-settings.js'
 import { wordsOf } from '../values/names.js'
-import { nameOf, shownAt, weights, type Break } from './breaks.js'
+import { relatedName, shownAt, weights, type Break } from './breaks.js'
 import type { Occurrences } from './occurrences.js'
 import { defines, type Occurrence } from './read-occurrences.js'
 import {
@@ -14,7 +14,7 @@ import {
   divergingAncestors,
   isInSameService,
   keysOf,
-  textOf,
+  placeText,
   wordsAt,
 } from './places.js'
 import { covers, isDistinctive, isLocal, termsOf } from './terms.js'
@@ -127,7 +127,7 @@ function wordingOf({ old, now, other, provides }: Link): Pick<Break, 'ruleId' | 
     shownAt(value, old.node, other.node),
   )
   const step = now ? `${was} -> ${is}` : `${was} is removed`
-  const end = nameOf(other.node, old.node)
+  const end = relatedName(other.node, old.node)
   const what = `${step}, but ${end} still has ${its}`
   if (old.kind === 'port') return { ruleId: 'quantity.port', what }
   const ruleId = 'reference.dangling'
@@ -147,7 +147,7 @@ function wordingOf({ old, now, other, provides }: Link): Pick<Break, 'ruleId' | 
 
 /** Names the field without list positions: `routes.host`, not `routes[2].host`. */
 export function nameOfField({ node, usage }: Occurrence, from: Occurrence): string {
-  return nameOf(usage === 'key' ? (node.parent ?? node) : node, from.node).replace(
+  return relatedName(usage === 'key' ? (node.parent ?? node) : node, from.node).replace(
     / \[\d+\]$|\[\d+\]/g,
     '',
   )
@@ -185,7 +185,7 @@ export function outranks(index: Occurrences, one: Occurrence, other: Occurrence)
     return rankOf(one) > rankOf(other)
   // A list provides for another if it had all of its members, or if the change gives them their first common one.
   const [own = [], its = []] = [one, other].map(({ node }) =>
-    siblingsOf(index.tree, node).flatMap(({ before }) => textOf(before) || []),
+    siblingsOf(index.tree, node).flatMap(({ before }) => placeText(before) || []),
   )
   const common = its.filter((member) => own.includes(member)).length
   return common === its.length || (common === 0 && own.length > 0)
@@ -312,7 +312,7 @@ function hostOf(tree: Tree, { host, node }: Occurrence): string | undefined {
   const field = siblingsOf(tree, node).find(
     ({ key }) => /(host|hostname|address)$/i.test(key) && wordsOf(key).slice(0, -1).join() === stem,
   )
-  const name = host ?? textOf(field?.before)
+  const name = host ?? placeText(field?.before)
   return isLocal(name) ? undefined : name
 }
 
@@ -323,7 +323,7 @@ function weightOfPorts(tree: Tree, one: Occurrence, other: Occurrence): number {
   const [isOuter, isOtherOuter] = [one, other].map(({ node }) =>
     siblingsOf(tree, node).some(({ key }) => /^(target|container).?port$/i.test(key)),
   )
-  if (host !== undefined && !textOf(one.node.after).includes(one.host ?? '')) return none
+  if (host !== undefined && !placeText(one.node.after).includes(one.host ?? '')) return none
   if (host !== undefined && otherHost !== undefined) return host === otherHost ? likely : none
   const named = host ?? otherHost
   if (named !== undefined) {

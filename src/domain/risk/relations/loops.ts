@@ -1,5 +1,5 @@
 /** Finds a new reference that closes a circle of dependencies, fallbacks or redirects. */
-import { nameOf, shownAt, weights, type Break } from './breaks.js'
+import { relatedName, shownAt, weights, type Break } from './breaks.js'
 import type { Occurrences } from './occurrences.js'
 import type { Occurrence } from './read-occurrences.js'
 import { siblingsOf, divergingAncestors } from './places.js'
@@ -12,7 +12,7 @@ export function findLoops(index: Occurrences): readonly Break[] {
     if (one.state !== 'added' || !isReference || one.kind === 'port') return []
     const other = (ownAddress(index, one) ?? (one.isWhole ? linkBack(index, one) : undefined))?.node
     if (other === undefined) return []
-    const what = `${shownAt(one.value, one.node, other)} leads back here through ${nameOf(other, one.node)}`
+    const what = `${shownAt(one.value, one.node, other)} leads back here through ${relatedName(other, one.node)}`
     // Entries that arrive together may name each other on purpose, as the peers of a cluster do.
     const weight = other.before === undefined ? weights.possible : weights.sure
     return {

@@ -1,9 +1,9 @@
 /** Finds a value that leaves the last pattern or range that held it, or that falls into one from which it was apart. */
-import type { Node, Sides } from '../changes/differences.js'
+import type { Node, DifferenceSides } from '../changes/differences.js'
 import { isChanged } from '../changes/tree.js'
 import { newPatternBudget } from '../quantities/patterns.js'
 import { isDenial, isDestructive, wordsIn } from '../structure/meanings.js'
-import { nameOf, shownAt, weights, type Break } from './breaks.js'
+import { relatedName, shownAt, weights, type Break } from './breaks.js'
 import type { Occurrences } from './occurrences.js'
 import {
   areInSimilarEntries,
@@ -11,7 +11,7 @@ import {
   fieldPathOf,
   isInSameService,
   sharedWords,
-  textOf,
+  placeText,
   wordsAt,
 } from './places.js'
 import { readSet, type ValueSet } from './sets.js'
@@ -19,7 +19,7 @@ import { readSet, type ValueSet } from './sets.js'
 type Side = 'before' | 'after'
 
 /** A value that stands for many, such as `api-*` or `8000-8080` (sets.ts). */
-interface SetValue extends Sides<ValueSet> {
+interface SetValue extends DifferenceSides<ValueSet> {
   readonly node: Node
 }
 
@@ -52,7 +52,7 @@ export function findBrokenMemberships(index: Occurrences): readonly Break[] {
 
 /** A range may be two settings (`fromPort` and `toPort`, `start` and `end`), or a lower end alone (`minVersion`). */
 function writtenAt({ tree }: Occurrences, node: Node, side: Side): string {
-  const text = textOf(node[side])
+  const text = placeText(node[side])
   if (/min.*version/i.test(node.key) && /^v?\d/.test(text)) return `>=${text}`
   if (!/^from|start$/i.test(node.key)) return text
   const name = node.key
@@ -60,7 +60,7 @@ function writtenAt({ tree }: Occurrences, node: Node, side: Side): string {
     .replace(/^from/, 'to')
     .replace(/start$/, 'end')
   const last = siblingsOf(tree, node).find(({ key }) => key.toLowerCase() === name)
-  return last === undefined ? text : `${text}-${textOf(last[side])}`
+  return last === undefined ? text : `${text}-${placeText(last[side])}`
 }
 
 /** Returns a node's terms, and its value if that is one word without credentials, such as `eu/orders.v2`. */
@@ -68,7 +68,7 @@ function partsOf(index: Occurrences, node: Node, side: Side): readonly string[] 
   const terms = index
     .at(node)
     .filter(({ state }) => state !== (side === 'after' ? 'removed' : 'added'))
-  const whole = /^[\w./:-]{1,200}$/.exec(textOf(node[side]))?.[0] ?? []
+  const whole = /^[\w./:-]{1,200}$/.exec(placeText(node[side]))?.[0] ?? []
   return [
     ...new Set(
       terms
@@ -83,7 +83,7 @@ function partsOf(index: Occurrences, node: Node, side: Side): readonly string[] 
 function refuses({ tree }: Occurrences, node: Node): boolean {
   const fields = siblingsOf(tree, node.isItem ? (node.parent ?? node) : node)
   const action = fields.find(({ key }) => /^(action|effect)$/i.test(key))
-  const words = [...wordsAt(node, 2), ...wordsIn(textOf(action?.after ?? action?.before))]
+  const words = [...wordsAt(node, 2), ...wordsIn(placeText(action?.after ?? action?.before))]
   return isDenial(words) || isDestructive(words)
 }
 
@@ -118,7 +118,7 @@ function crossing(
     ) ||
     index.values
       .slice(0, valuesMax)
-      .some((each) => parts.includes(textOf(each[side])) && fieldPathOf(each) === fieldPath)
+      .some((each) => parts.includes(placeText(each[side])) && fieldPathOf(each) === fieldPath)
   if (isContained) return undefined
   const [own, other] = isChanged(node) ? [node, setValue.node] : [setValue.node, node]
   const value = shownAt(was ?? is ?? '', node)
@@ -135,8 +135,8 @@ function crossing(
     weight: isTyped ? weights.sure : weights.possible,
     what:
       own === node
-        ? `${is === undefined ? 'no longer falls' : 'now falls'} under ${set} of ${nameOf(other, own)}`
-        : `${is === undefined ? 'no longer covers' : 'now covers'} ${value} of ${nameOf(other, own)}`,
+        ? `${is === undefined ? 'no longer falls' : 'now falls'} under ${set} of ${relatedName(other, own)}`
+        : `${is === undefined ? 'no longer covers' : 'now covers'} ${value} of ${relatedName(other, own)}`,
     advice: 'Check what the pattern or range has to cover.',
   }
 }
@@ -159,7 +159,7 @@ function overlap({ node, before, after }: SetValue, other: SetValue): Break | un
       node.key === other.node.key || sharedWords(node, other.node, 1) > 0
         ? weights.sure
         : weights.likely,
-    what: `now overlaps the range of ${nameOf(other.node, node)}`,
+    what: `now overlaps the range of ${relatedName(other.node, node)}`,
     advice: 'Keep the two apart, as they were.',
   }
 }

@@ -14,7 +14,7 @@ import {
   type Occurrence,
 } from './read-occurrences.js'
 import { mayBeRelated, nodesToSearch } from './search-scope.js'
-import { covers, type Term } from './terms.js'
+import { covers, type RelationTerm } from './terms.js'
 
 /** These bound the work for one report. */
 const changedMax = 500
@@ -109,7 +109,7 @@ export class Occurrences {
 }
 
 /** Terms that can equal or contain each other share a bucket of the index, so a search reads only one. */
-function bucketOf({ kind, value }: Term): string {
+function bucketOf({ kind, value }: RelationTerm): string {
   // `10.1.0.0/16` gives `10.`, and `fd00::1` gives `fd00:`.
   if (kind === 'network') return value.slice(0, value.search(/[.:]/) + 1)
   // `api.shop.example.com` gives `example.com`.
@@ -122,7 +122,7 @@ function bucketOf({ kind, value }: Term): string {
 /** Reads only terms, which is cheaper than making the occurrences of every node. */
 function groupByBucket(nodes: readonly Node[]): ReadonlyMap<string, readonly Node[]> {
   const buckets = new Map<string, Node[]>()
-  const add = (node: Node, terms: readonly Term[]): void => {
+  const add = (node: Node, terms: readonly RelationTerm[]): void => {
     for (const term of terms) {
       const bucket = buckets.get(bucketOf(term))
       if (bucket === undefined) buckets.set(bucketOf(term), [node])

@@ -2,8 +2,8 @@
 import type { Node } from '../changes/differences.js'
 import { memoized } from '../memoized.js'
 import { inSameUnit, type Quantity } from '../quantities/read-quantity.js'
-import { isReservation, quantityAt, type Amount, type Amounts } from './amounts.js'
-import { nameOf, weights, type Break } from './breaks.js'
+import { isReservation, quantityAt, type RelatedAmount, type Amounts } from './amounts.js'
+import { relatedName, weights, type Break } from './breaks.js'
 import { areBounds, knownOrders, isUpperBound } from './known-orders.js'
 import { areInSimilarEntries, divergingAncestors, sharedWords } from './places.js'
 import { findExceededTotals } from './totals.js'
@@ -47,7 +47,7 @@ function fits(
 }
 
 /** Places far apart may be unrelated, unless the relation held before. */
-function breaks(test: Test, one: Amount, other: Amount): boolean {
+function breaks(test: Test, one: RelatedAmount, other: RelatedAmount): boolean {
   if (fits(test, one.after, other.after) !== false) return false
   return (
     fits(test, one.before, other.before) ??
@@ -58,8 +58,13 @@ function breaks(test: Test, one: Amount, other: Amount): boolean {
 const written = (quantity: Quantity | undefined): string =>
   quantity === undefined ? '(not set)' : `${quantity.number}${quantity.unit}`
 
-function broken(one: Amount, other: Amount, relation: string, effect?: string): Break {
-  const end = `${nameOf(other.node, one.node)}, which is ${written(other.after)}`
+function broken(
+  one: RelatedAmount,
+  other: RelatedAmount,
+  relation: string,
+  effect?: string,
+): Break {
+  const end = `${relatedName(other.node, one.node)}, which is ${written(other.after)}`
   return {
     ruleId: 'quantity.relation',
     node: one.node,
@@ -71,11 +76,11 @@ function broken(one: Amount, other: Amount, relation: string, effect?: string): 
 
 const patterns = knownOrders.flatMap(({ less, more }) => [less, more])
 const patternsOf = memoized((name) => patterns.filter((pattern) => pattern.test(name)))
-const isNamed = ({ names }: Amount, pattern: RegExp): boolean =>
+const isNamed = ({ names }: RelatedAmount, pattern: RegExp): boolean =>
   names.some((name) => patternsOf(name).includes(pattern))
 
 /** Returns the amounts with such a name in the nearest record that has one. */
-function nearest(index: Amounts, one: Amount, name: RegExp): readonly Amount[] {
+function nearest(index: Amounts, one: RelatedAmount, name: RegExp): readonly RelatedAmount[] {
   for (const amounts of index.around(one)) {
     const found = amounts.filter((other) => other !== one && isNamed(other, name))
     if (found.length > 0) return found.slice(0, passedMax)
@@ -83,7 +88,7 @@ function nearest(index: Amounts, one: Amount, name: RegExp): readonly Amount[] {
   return []
 }
 
-function known(index: Amounts, one: Amount): readonly Break[] {
+function known(index: Amounts, one: RelatedAmount): readonly Break[] {
   if (one.names.every((name) => patternsOf(name).length === 0)) return []
   return knownOrders.flatMap(({ less, more, holds = atMost, effect }) => {
     const isLess = isNamed(one, less)
@@ -96,7 +101,7 @@ function known(index: Amounts, one: Amount): readonly Break[] {
   })
 }
 
-function bounds(index: Amounts, one: Amount): Break | undefined {
+function bounds(index: Amounts, one: RelatedAmount): Break | undefined {
   const beside = index.boundsBeside(one).slice(0, passedMax)
   for (const other of beside.flatMap((node) => index.at(node) ?? [])) {
     const [[own], [its]] = [one.names, other.names]
@@ -108,7 +113,7 @@ function bounds(index: Amounts, one: Amount): Break | undefined {
 }
 
 /** Durations and sizes have an order whatever they are called. Plain numbers may count anything. */
-function passed(index: Amounts, one: Amount): readonly Break[] {
+function passed(index: Amounts, one: RelatedAmount): readonly Break[] {
   const { before, after, node } = one
   if (before === undefined || !isOrdered(one)) return []
   const rises = fits(atMost, before, after) === true
@@ -141,7 +146,7 @@ function passed(index: Amounts, one: Amount): readonly Break[] {
  * An amount that was kept just short of a similarly named one was leaving room, as the packets of a tunnel do
  * for its header.
  */
-function closesGap(one: Amount, other: Amount): boolean {
+function closesGap(one: RelatedAmount, other: RelatedAmount): boolean {
   const isClose: Test = (own, its) => own !== its && Math.abs(own - its) <= its / 10
   const isSameTimeout = one.node.key === other.node.key && /^timeout/i.test(one.node.key)
   return (
@@ -152,14 +157,14 @@ function closesGap(one: Amount, other: Amount): boolean {
   )
 }
 
-const isOrdered = ({ names: [name] }: Amount): boolean =>
+const isOrdered = ({ names: [name] }: RelatedAmount): boolean =>
   !isReservation(name) && !/(port|id|version|user|group)s?$/.test(name)
 
 /**
  * Two amounts are more likely meant to fit if they were close, share a word or are among few amounts, or if
  * the greater is a bound.
  */
-function weightOf(less: Amount, more: Amount, all: number): number {
+function weightOf(less: RelatedAmount, more: RelatedAmount, all: number): number {
   const [a = 0, b = 0, dimension] =
     (less.before && more.before && inSameUnit(less.before, more.before)) ?? []
   const isAlike = sharedWords(less.node, more.node, 1) > 0

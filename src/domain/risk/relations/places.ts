@@ -5,7 +5,7 @@ import { serviceDepth, type Tree } from '../changes/tree.js'
 import { memoized } from '../memoized.js'
 import { wordsOf } from '../values/names.js'
 
-export const textOf = (value: Json | undefined): string =>
+export const placeText = (value: Json | undefined): string =>
   typeof value === 'string' || typeof value === 'number' ? String(value) : ''
 
 /** Returns the last keys that lead to a node, its own last. */

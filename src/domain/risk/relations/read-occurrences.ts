@@ -4,8 +4,8 @@ import { serviceDepth, type Tree } from '../changes/tree.js'
 import { memoized } from '../memoized.js'
 import { isProse } from '../structure/meanings.js'
 import { wordsOf } from '../values/names.js'
-import { fieldPathOf, keysOf, textOf } from './places.js'
-import { termsOf, type Term } from './terms.js'
+import { fieldPathOf, keysOf, placeText } from './places.js'
+import { termsOf, type RelationTerm } from './terms.js'
 
 /**
  * How a term is written. For the term `orders`:
@@ -17,7 +17,7 @@ import { termsOf, type Term } from './terms.js'
 type Usage = 'key' | 'entryName' | 'listItem' | 'reference'
 
 /** One term at one place in the configuration. */
-export interface Occurrence extends Term {
+export interface Occurrence extends RelationTerm {
   readonly node: Node
   readonly usage: Usage
   /**
@@ -38,14 +38,14 @@ export function readOccurrences(tree: Tree, node: Node): readonly Occurrence[] {
 }
 
 /** Only the last word of a key counts: the block `upstream api { ... }` defines `api`. */
-export const termsOfKey = ({ key, isItem }: Node): readonly Term[] =>
+export const termsOfKey = ({ key, isItem }: Node): readonly RelationTerm[] =>
   isItem ? [] : termsOf(key.slice(key.lastIndexOf(' ') + 1), '')
 
 /** These keys need the key above them to say what they hold: `port: { number: 80 }`, `cookie: { domain: a.com }`. */
 const genericKey = /^(number|domain)$/
 
-export const termsOfValue = (node: Node, side: 'before' | 'after'): readonly Term[] =>
-  termsOf(textOf(node[side]), genericKey.test(node.key) ? keysOf(node, 2).join('.') : node.key)
+export const termsOfValue = (node: Node, side: 'before' | 'after'): readonly RelationTerm[] =>
+  termsOf(placeText(node[side]), genericKey.test(node.key) ? keysOf(node, 2).join('.') : node.key)
 
 function inKey(node: Node): readonly Occurrence[] {
   const { parent, before, after } = node
@@ -70,9 +70,9 @@ function inValue(node: Node): readonly Occurrence[] {
   const usage = usageOfValue(node, above, key)
   const fieldPath = fieldPathOf(node)
   // A text with several hosts, or with words between commas, is a list.
-  const listed = [node.before, node.after].flatMap((side) => wordsBetweenCommas(textOf(side)))
+  const listed = [node.before, node.after].flatMap((side) => wordsBetweenCommas(placeText(side)))
   const hosts = old.filter(({ kind }) => kind === 'host').length
-  const occurrence = (term: Term, state: Occurrence['state']): Occurrence => {
+  const occurrence = (term: RelationTerm, state: Occurrence['state']): Occurrence => {
     const isListed = term.kind === 'host' ? hosts > 1 : listed.includes(term.value)
     if (isListed) return { node, usage: 'listItem', fieldPath, state, ...term, isWhole: true }
     const isPart = !term.isWhole && term.kind !== 'host'
@@ -102,5 +102,5 @@ const searchedLengthMax = 600
 const wordsBetweenCommas = (text: string): readonly string[] =>
   text.slice(0, searchedLengthMax).match(wordAtComma) ?? []
 
-const includes = (terms: readonly Term[], { kind, value }: Term): boolean =>
+const includes = (terms: readonly RelationTerm[], { kind, value }: RelationTerm): boolean =>
   terms.some((term) => term.kind === kind && term.value === value)

@@ -4,7 +4,7 @@ import { memoized } from '../memoized.js'
 import { containsNetwork, parseNetwork } from '../security/networks.js'
 import { wordsOf } from '../values/names.js'
 
-export interface Term {
+export interface RelationTerm {
   /** `published` is the outer port of a mapping such as `8080:80`. */
   readonly kind: 'port' | 'published' | 'host' | 'url' | 'network' | 'file' | 'name'
   readonly value: string
@@ -33,17 +33,17 @@ const isPortKey = memoized((key) =>
 )
 
 /** Only its key tells a port from another number: `port: 8080`, `listen: 443 ssl`, `ports: ["8080:80/tcp"]`. */
-export function termsOf(text: string, key: string): readonly Term[] {
+export function termsOf(text: string, key: string): readonly RelationTerm[] {
   const port = isPortKey(key) ? /^(?:\d+:)?(\d{2,5})(?:$|[ /])/.exec(text)?.[1] : undefined
   // A cookie is also sent to the hosts under its domain, so `cookieDomain: a.com` is read as `.a.com`.
   if (/cookie.?domain$/i.test(key) && domain.test(text)) return termsIn(text.replace(/^\.?/, '.'))
   if (port === undefined) return termsIn(text)
   const outer = /^\d+(?=:)/.exec(text)?.[0]
-  const inner: Term = { kind: 'port', value: port, isWhole: true }
+  const inner: RelationTerm = { kind: 'port', value: port, isWhole: true }
   return outer === undefined ? [inner] : [inner, { kind: 'published', value: outer, isWhole: true }]
 }
 
-const termsIn = memoized((text): readonly Term[] => {
+const termsIn = memoized((text): readonly RelationTerm[] => {
   if (text.length > lengthMax) return []
   // The user and the parameters of a URL may be credentials: `https://bob:pw@db/x?key=1` becomes `https://db/x`.
   const open = text.replace(/(?<=\/\/)\S*@|(?<!\S)[^\s/@:]*:[^\s/]*@|\?\S*/g, '')
@@ -52,12 +52,17 @@ const termsIn = memoized((text): readonly Term[] => {
   const variables =
     open.match(/(?<=\$[{(]?)[A-Za-z_]\w+\b(?!:?[-=?])|(?<=\{ ?)[A-Za-z_]\w+(?= ?\})/g) ?? []
   return [
-    ...variables.map((value): Term => ({ kind: 'name', value, isWhole: true, isVariable: true })),
+    ...variables.map((value): RelationTerm => ({
+      kind: 'name',
+      value,
+      isWhole: true,
+      isVariable: true,
+    })),
     ...open.split(/[^\w*.:/+-]+/, termsMax).flatMap((word) => termsOfWord(word, word === open)),
   ]
 })
 
-function termsOfWord(word: string, isWhole: boolean): readonly Term[] {
+function termsOfWord(word: string, isWhole: boolean): readonly RelationTerm[] {
   const network = parseNetwork(word)
   if (network !== null) {
     return network.prefix === 0 || isLocal(word) ? [] : [{ kind: 'network', value: word, isWhole }]
@@ -78,7 +83,7 @@ function termsOfWord(word: string, isWhole: boolean): readonly Term[] {
     const parts = word.split(/[.:/]/).filter((part) => part !== word)
     return [...namesOf([word], isWhole), ...namesOf(parts, false)]
   }
-  const terms: Term[] = []
+  const terms: RelationTerm[] = []
   if (scheme !== undefined) terms.push({ kind: 'url', value: word, isWhole })
   if (port !== undefined) terms.push({ kind: 'port', value: port, isWhole: false, host })
   // The path of a URL is a route of its server, or the name of a database.
@@ -105,7 +110,7 @@ function termsOfWord(word: string, isWhole: boolean): readonly Term[] {
  * A name starts with a letter (`orders`), or is a dated label (`2024-q1`) or a long number that is not round
  * (`48213`).
  */
-function namesOf(words: readonly string[], isWhole: boolean): readonly Term[] {
+function namesOf(words: readonly string[], isWhole: boolean): readonly RelationTerm[] {
   return words
     .filter((word) => /^([A-Za-z].|\d{4}-\w+$|\d{4,}[1-9]$)/.test(word) && !common.test(word))
     .map((value) => ({ kind: 'name', value, isWhole }))
@@ -118,7 +123,7 @@ export const isLocal = (host: string): boolean => /^(|\*|localhost|127\..*|0\.0\
 export const isDistinctive = (name: string): boolean => name.length > 5 && /\w[-_.:/]\w/.test(name)
 
 /** Returns true if the terms are equal, or the first is a network, folder or wildcard that contains the second. */
-export function covers(outer: Term, inner: Term): boolean {
+export function covers(outer: RelationTerm, inner: RelationTerm): boolean {
   if (outer.kind !== inner.kind) return false
   if (outer.value === inner.value) return true
   if (outer.kind === 'file') return inner.value.startsWith(`${outer.value}/`)

@@ -3,8 +3,8 @@ import { groupedBy } from '../../../base/grouped-by.js'
 import { isChanged, type Tree } from '../changes/tree.js'
 import { rounded } from '../quantities/changed-setting.js'
 import { inSameUnit } from '../quantities/read-quantity.js'
-import type { Amount } from './amounts.js'
-import { nameOf, weights, type Break } from './breaks.js'
+import type { RelatedAmount } from './amounts.js'
+import { relatedName, weights, type Break } from './breaks.js'
 import { instances } from './known-orders.js'
 import { areInSimilarEntries, divergingAncestors } from './places.js'
 
@@ -12,7 +12,7 @@ import { areInSimilarEntries, divergingAncestors } from './places.js'
 const pairsMax = 400
 
 /** Only what is used up adds up: `pool size` and `max connections`, `heap` and `memory limit`, `cpu`, rates and sizes. */
-function resourceOf({ names: [, name], after }: Amount): string | undefined {
+function resourceOf({ names: [, name], after }: RelatedAmount): string | undefined {
   if (/(pool( max)?( size)?|conn(ection)?s?( limit)?)$/.test(name)) return 'connections'
   // A limit on the size of messages holds for each one, so it is no total.
   if (/message|body|packet|request (size|bytes)/.test(name)) return undefined
@@ -24,7 +24,10 @@ function resourceOf({ names: [, name], after }: Amount): string | undefined {
 }
 
 /** `amounts` are those of one service. The largest of a resource is taken for its total. */
-export function findExceededTotals(tree: Tree, amounts: readonly Amount[]): readonly Break[] {
+export function findExceededTotals(
+  tree: Tree,
+  amounts: readonly RelatedAmount[],
+): readonly Break[] {
   const counts = amounts.filter(({ names, after }) => after.unit === '' && instances.test(names[0]))
   return [...groupedBy(amounts, resourceOf)].flatMap(([resource, same]) => {
     if (resource === undefined || same.length * counts.length > pairsMax) return []
@@ -46,23 +49,23 @@ export function findExceededTotals(tree: Tree, amounts: readonly Amount[]): read
 }
 
 /** Returns true for `resources limits memory` or `mem limit`, and not for the quota `hard limits cpu`. */
-const isOfContainer = ({ names }: Amount): boolean =>
+const isOfContainer = ({ names }: RelatedAmount): boolean =>
   /resources|guarantee|(mem|memory|cpu) limit$|^limits |(?<!(hard|quota) )(limits|requests) (cpu|memory)$/.test(
     names[2],
   )
 
-function shareOf(part: Amount, total: Amount, side: 'before' | 'after'): number {
+function shareOf(part: RelatedAmount, total: RelatedAmount, side: 'before' | 'after'): number {
   const [own = 0, all = 1] =
     (part[side] && total[side] && inSameUnit(part[side], total[side])) ?? []
   return own / all
 }
 
 function exceeded(
-  total: Amount,
-  parts: readonly Amount[],
-  counts: readonly Amount[],
+  total: RelatedAmount,
+  parts: readonly RelatedAmount[],
+  counts: readonly RelatedAmount[],
 ): Break | undefined {
-  const nearness = (one: Amount, other: Amount): number =>
+  const nearness = (one: RelatedAmount, other: RelatedAmount): number =>
     divergingAncestors(one.node, other.node)[0].depth
   // A count multiplies the parts that are nearest to it, unless each instance has the total to itself.
   const factors = parts.map((part) =>
@@ -90,6 +93,6 @@ function exceeded(
     node,
     other,
     weight: weights.sure,
-    what: `no longer fits ${nameOf(other, node)}: together they need ${rounded(is * total.after.number)}${total.after.unit} of ${total.after.number}${total.after.unit}`,
+    what: `no longer fits ${relatedName(other, node)}: together they need ${rounded(is * total.after.number)}${total.after.unit} of ${total.after.number}${total.after.unit}`,
   }
 }

@@ -1,15 +1,20 @@
 /** The fields that a change sets, as the security rules read them. They mostly recognise one by the words of its name. */
 import { firstFew } from '../../../base/wording.js'
 import { differencesOf } from '../changes/compare.js'
-import { isScalar, type Place, type Scalar, type Sides } from '../changes/differences.js'
-import type { Compared } from '../changes/tree.js'
-import { findingAt, shown, type Wording } from '../changes/wording.js'
+import {
+  isScalar,
+  type DifferencePlace,
+  type Scalar,
+  type DifferenceSides,
+} from '../changes/differences.js'
+import type { ComparedTree } from '../changes/tree.js'
+import { findingAt, shown, type RiskWording } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 
 /** A single value is a list of one. A list of single values is one field, because its items grant access together. */
-export interface ChangedField extends Place, Sides<readonly Scalar[]> {}
+export interface ChangedField extends DifferencePlace, DifferenceSides<readonly Scalar[]> {}
 
-export function changedFields(subject: Compared): readonly ChangedField[] {
+export function changedFields(subject: ComparedTree): readonly ChangedField[] {
   const { leaves, lists } = differencesOf(subject)
   const listOf = (value: Scalar | undefined): readonly Scalar[] | undefined =>
     value === undefined ? undefined : [value]
@@ -34,7 +39,7 @@ export function wordOf(values: readonly Scalar[] | undefined): string | undefine
 }
 
 /** Returns the words of the name of the enclosing record. */
-export function nameAbove(place: Place): readonly string[] {
+export function nameAbove(place: DifferencePlace): readonly string[] {
   return place.parent?.name ?? place.words.slice(0, place.words.length - place.name.length)
 }
 
@@ -46,14 +51,14 @@ export function hasAny(words: readonly string[], wanted: ReadonlySet<string>): b
 }
 
 /** `what` is the effect of the new value, such as `allows every address`. */
-export function finding(field: ChangedField, wording: Wording): Finding {
+export function finding(field: ChangedField, wording: RiskWording): Finding {
   const what = `${listed(field, field.before)} -> ${listed(field, field.after)} ${wording.what}`
   return findingAt(field, { ...wording, what })
 }
 
 const listedMax = 4
 
-export function listed(place: Place, values: readonly Scalar[] | undefined): string {
+export function listed(place: DifferencePlace, values: readonly Scalar[] | undefined): string {
   if (values === undefined) return '(not set)'
   return firstFew(values, listedMax, (value) => shown(place, value)) || '(empty)'
 }

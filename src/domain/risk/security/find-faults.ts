@@ -1,5 +1,5 @@
 import { differencesOf } from '../changes/compare.js'
-import { serviceDepth, type Compared } from '../changes/tree.js'
+import { serviceDepth, type ComparedTree } from '../changes/tree.js'
 import type { Finding, Subject } from '../subject.js'
 import { changedFields, type ChangedField } from './changed-fields.js'
 import { findExposure } from './exposure.js'
@@ -13,7 +13,7 @@ import { findWidening } from './widening.js'
  * the new values. Such a path gets only that finding, so that no other message quotes its value.
  */
 export function findSecurityFaults(
-  subject: Compared & Pick<Subject, 'isTierCounted'>,
+  subject: ComparedTree & Pick<Subject, 'isTierCounted'>,
   known: readonly KnownSecret[] = [],
 ): readonly Finding[] {
   const leaking = new Set(known.map(({ path }) => path))
@@ -51,7 +51,7 @@ function findWeakening(field: ChangedField): Finding | null {
 const importedMin = 5
 
 /** Returns the paths of the services that the change brings in whole. */
-function firstImportsOf(subject: Compared): ReadonlySet<string> {
+function firstImportsOf(subject: ComparedTree): ReadonlySet<string> {
   if (subject.configuration === undefined) return new Set()
   const { nodes, tree } = differencesOf(subject)
   const services = nodes

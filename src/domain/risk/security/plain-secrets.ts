@@ -28,7 +28,7 @@ import {
   isSpelledOut,
   startsWithCode,
 } from './references.js'
-import { replaceSubstitutions, type Substitution } from './substitutions.js'
+import { replaceSubstitutions, type RiskySubstitution } from './substitutions.js'
 
 type Scalar = string | number
 
@@ -191,7 +191,7 @@ function inText(name: string, text: string, scan: Scan): Scalar {
   return unfold(inAssignments(masked, scan, unfold))
 }
 
-function inSubstitution(found: Substitution, scan: Scan): string {
+function inSubstitution(found: RiskySubstitution, scan: Scan): string {
   const inPart = (text: string, name: string, part: string): string => {
     const at = text.lastIndexOf(part)
     if (at < 0) return text

@@ -2,7 +2,7 @@
  * Tells a text that says where a secret comes from (a reference, a template or code) from the secret itself. `import`,
  * the risk report and the rule `secrets: sealed` all ask here.
  */
-import { replaceSubstitutions, type Substitution } from './substitutions.js'
+import { replaceSubstitutions, type RiskySubstitution } from './substitutions.js'
 
 /** Only the start of a text is read, so that a scan takes linear time. */
 export const expressionLengthMax = 200
@@ -47,7 +47,7 @@ const reminder =
 const gap = '\uFFFC'
 
 export function isReference(text: string): boolean {
-  const found: Substitution[] = []
+  const found: RiskySubstitution[] = []
   const around = replaceSubstitutions(text, (one) => {
     found.push(one)
     return gap
@@ -68,8 +68,8 @@ function isFiller(around: string): boolean {
 }
 
 export function hasSpelledOutFallback(
-  found: Substitution,
-): found is Substitution & { readonly fallback: string } {
+  found: RiskySubstitution,
+): found is RiskySubstitution & { readonly fallback: string } {
   const { fallback = '' } = found
   return !isPlaceholder(fallback) && isSpelledOut(fallback)
 }

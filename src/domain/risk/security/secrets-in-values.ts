@@ -14,7 +14,7 @@ import {
 import { caches } from '../../../base/caches.js'
 import { isPasswordRule, isSealedName, isSecretName } from '../../../base/secret-names.js'
 import type { Json } from '../../../core/signing/index.js'
-import type { Edit, Finding } from '../subject.js'
+import type { RiskEdit, Finding } from '../subject.js'
 import { findSecurityFaults } from './find-faults.js'
 import { withoutIdentifiers } from './identifiers.js'
 import { plainSecretsIn, withoutPlainSecrets } from './plain-secrets.js'
@@ -141,7 +141,7 @@ const isAmongPasswords = (path: string, value: Scalar): boolean =>
 /** Values that are no secret even under a secret's name. */
 const noSecret = /^(none|null|file|env|vault|yes|no|on|off|true|false)?$/i
 
-const isReported = (edits: readonly Edit[]): boolean =>
+const isReported = (edits: readonly RiskEdit[]): boolean =>
   findSecurityFaults({ edits }).some(isAboutSecret)
 
 export function isAboutSecret({ ruleId }: Pick<Finding, 'ruleId'>): boolean {

@@ -1,6 +1,6 @@
 /** Finds secrets in plain text. Every reader of the configuration would see one, and the history keeps it forever. */
 import { hasSecretWord, isSecretName } from '../../../base/secret-names.js'
-import type { Place, Scalar } from '../changes/differences.js'
+import type { DifferencePlace, Scalar } from '../changes/differences.js'
 import { findingAt, shownPlace } from '../changes/wording.js'
 import type { Finding, Severity } from '../subject.js'
 import { hasAny, wordSet, type ChangedField } from './changed-fields.js'
@@ -71,7 +71,12 @@ export function randomTextsIn(values: readonly Scalar[] = []): readonly string[]
     .map(({ text }) => text)
 }
 
-function secretAt(place: Place, ruleId: string, severity: Severity, what: string): Finding {
+function secretAt(
+  place: DifferencePlace,
+  ruleId: string,
+  severity: Severity,
+  what: string,
+): Finding {
   const found = findingAt(place, { ruleId, severity, what, advice })
   const name = place.inside === '' ? 'the new value' : shownPlace(place.inside)
   return { ...found, message: `${name} ${what}` }
@@ -94,7 +99,7 @@ const publicNames = wordSet('tag ref version branch logo icon favicon avatar')
 /** A program calls the URL in such a field, so a random part of it is likely to be its credential. */
 const calledWords = wordSet('webhook hook api rpc endpoint dsn ping callback')
 
-function isPublic({ words, name }: Place): boolean {
+function isPublic({ words, name }: DifferencePlace): boolean {
   return hasAny(words, publicWords) || hasAny(name, publicNames)
 }
 

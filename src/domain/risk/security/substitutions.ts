@@ -1,6 +1,6 @@
 /** Finds the parts of a text that another program fills in: variables, template tags and addresses in stores of secrets. */
 
-export interface Substitution {
+export interface RiskySubstitution {
   readonly text: string
   /** The variable that is looked up, or '' if that is not known. */
   readonly name: string
@@ -36,7 +36,7 @@ const examinedMax = 5000
 
 export function replaceSubstitutions(
   whole: string,
-  replace: (found: Substitution, offset: number) => string,
+  replace: (found: RiskySubstitution, offset: number) => string,
 ): string {
   let examined = 0
   return whole.replace(substitution, (text, offset: number) =>
@@ -44,7 +44,7 @@ export function replaceSubstitutions(
   )
 }
 
-type Parts = Omit<Substitution, 'text'>
+type Parts = Omit<RiskySubstitution, 'text'>
 
 function partsOf(text: string): Parts {
   const variable = /^\$+\{(?!\{)(.*)\}$/.exec(text)?.[1]

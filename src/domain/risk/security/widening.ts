@@ -2,7 +2,7 @@
  * Reports a change that widens access. One more host or customer on a list is daily work, and only remarked on. An entry
  * that takes in an old one and more, a wildcard, or a further right raises the tier.
  */
-import { isScalar, type Place, type Scalar } from '../changes/differences.js'
+import { isScalar, type DifferencePlace, type Scalar } from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
 import { memoized } from '../memoized.js'
 import type { Finding, Severity } from '../subject.js'
@@ -44,7 +44,7 @@ const guardWords = wordSet('auth authentication authorization csrf waf mfa')
 const networkWords = wordSet('source sources ingress inbound cidr cidrs bind listen')
 const outboundWords = wordSet('egress outbound destination route routes')
 
-function roleOf(place: Place): Role | undefined {
+function roleOf(place: DifferencePlace): Role | undefined {
   const { name, words } = place
   const near = [...nameAbove(place), ...name]
   if (hasAny(name, exemptWords)) {
@@ -65,7 +65,7 @@ function roleOf(place: Place): Role | undefined {
 }
 
 /** Returns true inside a record such as `{action: deny, source: ...}`. */
-function isInDenyRule({ record, parent }: Place): boolean {
+function isInDenyRule({ record, parent }: DifferencePlace): boolean {
   return [record, parent?.record].some((sides) =>
     ['action', 'Action', 'effect', 'Effect', 'access', 'policy'].some((key) => {
       const value = sides?.after?.[key]

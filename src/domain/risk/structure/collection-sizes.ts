@@ -4,7 +4,7 @@ import {
   isList,
   isRecord,
   isScalar,
-  type Collection,
+  type ComparedCollection,
   type Differences,
 } from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
@@ -29,7 +29,7 @@ export function findResizedCollections(differences: Differences): readonly Findi
   })
 }
 
-function isSpare(collection: Collection): boolean {
+function isSpare(collection: ComparedCollection): boolean {
   if (isDispensable(collection.name) || isProse(collection) || collection.name.includes('command'))
     return true
   return collection.removed.every(({ key, isItem, before }) =>
@@ -38,7 +38,7 @@ function isSpare(collection: Collection): boolean {
 }
 
 /** A table has entries of one kind. The members of another record are settings, which have defaults. */
-function isTable(collection: Collection): boolean {
+function isTable(collection: ComparedCollection): boolean {
   const [before] = entriesOf(collection)
   // The lines of a program are no entries.
   if (isList(collection.before))
@@ -54,7 +54,7 @@ const isAdmitted = vocabulary('allow allowed allowlist whitelist trusted admin a
 const lossAdvice =
   'If a program made this value, check that it ran to its end and had all of its input.'
 
-function emptied(collection: Collection): Finding | undefined {
+function emptied(collection: ComparedCollection): Finding | undefined {
   const [before, after] = entriesOf(collection)
   const isRemoved = collection.after === undefined
   if (after.length > 0) return undefined
@@ -79,7 +79,7 @@ function emptied(collection: Collection): Finding | undefined {
 
 const isStages = vocabulary('stage wave phase ring batch rollout canary ramp')
 
-function fewerStages(collection: Collection): Finding | undefined {
+function fewerStages(collection: ComparedCollection): Finding | undefined {
   const { before, after, name } = collection
   if (!isList(before) || !isList(after) || after.length * 2 > before.length) return undefined
   if (!isStages(name.includes('steps') ? collection.words : lastWord(collection))) return undefined
@@ -91,7 +91,7 @@ function fewerStages(collection: Collection): Finding | undefined {
   })
 }
 
-function shrunk(collection: Collection): Finding | undefined {
+function shrunk(collection: ComparedCollection): Finding | undefined {
   const [before, after] = entriesOf(collection)
   const lost = before.length - after.length
   const isMost = lost >= 3 && lost * 2 >= before.length
@@ -108,7 +108,7 @@ function shrunk(collection: Collection): Finding | undefined {
   })
 }
 
-function multiplied(collection: Collection): Finding | undefined {
+function multiplied(collection: ComparedCollection): Finding | undefined {
   const [before, after] = entriesOf(collection)
   const gained = after.length - before.length
   const isMultiple =

@@ -1,16 +1,19 @@
 /** Reads lists and records alike, as collections of entries. */
 import type { Json, JsonObject } from '../../../core/signing/index.js'
-import { isRecord, type Collection, type Differences } from '../changes/differences.js'
+import { isRecord, type ComparedCollection, type Differences } from '../changes/differences.js'
 
 /** Returns the changed collections that existed before, except those that vanish with their parent. */
-export function collectionsOf({ lists, records }: Differences): readonly Collection[] {
+export function collectionsOf({ lists, records }: Differences): readonly ComparedCollection[] {
   return [...lists, ...records].filter(
     ({ before, within, ofPaths }) =>
       before !== undefined && within === 'kept' && ofPaths !== 'partly',
   )
 }
 
-export function entriesOf({ before = [], after = [] }: Collection): readonly [Json[], Json[]] {
+export function entriesOf({
+  before = [],
+  after = [],
+}: ComparedCollection): readonly [Json[], Json[]] {
   return [Object.values<Json>(before), Object.values<Json>(after)]
 }
 

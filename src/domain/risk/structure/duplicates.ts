@@ -6,7 +6,7 @@ import {
   isList,
   isScalar,
   memberOf,
-  type Collection,
+  type ComparedCollection,
   type Differences,
 } from '../changes/differences.js'
 import { hiddenMark } from '../changes/read-documents.js'
@@ -34,7 +34,7 @@ export function findDuplicates(differences: Differences): readonly Finding[] {
 }
 
 /** A name that a text assigns twice is read as a list. */
-function setAgain({ key, record }: Collection): string | undefined {
+function setAgain({ key, record }: ComparedCollection): string | undefined {
   const [before, after] = [memberOf(record.before, key), memberOf(record.after, key)]
   // The names of systemd, such as `Environment` and `After`, add up.
   const addsUp = /^[A-Z][a-z]/.test(key) && !/^"?\w+"?$/.test(contentOf(before))
@@ -43,7 +43,7 @@ function setAgain({ key, record }: Collection): string | undefined {
     : undefined
 }
 
-function repeatedName({ added }: Collection): string | undefined {
+function repeatedName({ added }: ComparedCollection): string | undefined {
   const name = added.find(({ key }) => key.endsWith(hiddenMark))?.key.slice(0, -hiddenMark.length)
   return name && `now has ${shownNames([name])} twice, so one value hides the other`
 }
@@ -51,7 +51,7 @@ function repeatedName({ added }: Collection): string | undefined {
 const linesMax = 50
 
 /** Lines of one form each had their own address or file, and a new one repeats that of another. */
-function pasted({ before = [], added }: Collection): string | undefined {
+function pasted({ before = [], added }: ComparedCollection): string | undefined {
   const split = (line: Json | undefined): readonly string[] =>
     typeof line === 'string' ? line.split(/\s+/, 20) : []
   const lines = Object.values<Json>(before).slice(0, linesMax).map(split)
@@ -71,7 +71,7 @@ function pasted({ before = [], added }: Collection): string | undefined {
 const copiesIn = (values: readonly Json[]): number =>
   values.length - new Set(values.map(contentOf)).size
 
-function repeated(place: Collection): string | undefined {
+function repeated(place: ComparedCollection): string | undefined {
   const [before, after] = entriesOf(place)
   if (before.length < 2 || isProse(place) || /^(command|args|arguments)$/.test(place.key))
     return undefined

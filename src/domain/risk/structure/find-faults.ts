@@ -1,7 +1,7 @@
 /** The rules about collections, records, texts and targets (docs/reference/findings.md). */
 import { differencesOf } from '../changes/compare.js'
-import type { Differences, Place } from '../changes/differences.js'
-import type { Compared } from '../changes/tree.js'
+import type { Differences, DifferencePlace } from '../changes/differences.js'
+import type { ComparedTree } from '../changes/tree.js'
 import type { Finding } from '../subject.js'
 import { findResizedCollections } from './collection-sizes.js'
 import { findDamagedTexts } from './damaged-texts.js'
@@ -14,7 +14,7 @@ import { findBroaderSelections } from './selections.js'
 import { findWrongTargets } from './targets.js'
 import { findUnfilledValues } from './unfilled-values.js'
 
-export function findStructuralFaults(subject: Compared): readonly Finding[] {
+export function findStructuralFaults(subject: ComparedTree): readonly Finding[] {
   const all = withoutDocuments(differencesOf(subject))
   const differences = { ...all, leaves: all.leaves.slice(0, leavesMax) }
   return [
@@ -49,7 +49,7 @@ function unread({ leaves, texts }: Differences): readonly Finding[] {
 
 /** Documents under /sys/ have rules of their own. */
 function withoutDocuments({ leaves, lists, records, texts, types }: Differences): Differences {
-  const isValue = ({ path }: Place): boolean => !`${path}/`.startsWith('/sys/')
+  const isValue = ({ path }: DifferencePlace): boolean => !`${path}/`.startsWith('/sys/')
   return {
     leaves: leaves.filter(isValue),
     lists: lists.filter(isValue),

@@ -1,5 +1,5 @@
 /** What the names around a value say about its purpose. Only English names are understood. */
-import { isRecord, type Place } from '../changes/differences.js'
+import { isRecord, type DifferencePlace } from '../changes/differences.js'
 import { wordsOf } from '../values/names.js'
 
 export type Vocabulary = (words: readonly string[]) => boolean
@@ -19,10 +19,11 @@ export function vocabulary(listed: string): Vocabulary {
 /** Splits a value into words. Only the start of a long text is read. */
 export const wordsIn = (text: string): readonly string[] => wordsOf(text.slice(0, 200))
 
-export const lastWord = ({ name }: Pick<Place, 'name'>): readonly string[] => name.slice(-1)
+export const lastWord = ({ name }: Pick<DifferencePlace, 'name'>): readonly string[] =>
+  name.slice(-1)
 
 /** The words of a place's own name and of the name above it. */
-export function nearWords(place: Place): readonly string[] {
+export function nearWords(place: DifferencePlace): readonly string[] {
   let above = place.parent
   while (above?.name === place.name) above = above.parent
   return above === undefined ? place.words : [...above.name, ...place.name]
@@ -34,7 +35,7 @@ const prose = vocabulary(`
   reason remark memo html body displayname logo icon theme color colour owner author ticket runbook changelog`)
 
 /** Returns true for text that people read. A program does not depend on it. */
-export function isProse(place: Pick<Place, 'name'>): boolean {
+export function isProse(place: Pick<DifferencePlace, 'name'>): boolean {
   const last = lastWord(place)
   return prose(place.name.slice(-2)) && (prose(last) || !(isEssential(last) || isMeasure(last)))
 }
@@ -96,7 +97,7 @@ export const isSelector = vocabulary(`
 const destructiveRecords = new WeakMap<object, boolean>()
 
 /** Returns true if the names around a place, or the short values beside it, speak of deleting. */
-export function isInDestructiveJob(place: Place): boolean {
+export function isInDestructiveJob(place: DifferencePlace): boolean {
   if (isDestructive(place.words) || isDestructive(wordsIn(place.item ?? ''))) return true
   return [place.record.after, place.parent?.record.after].some((record) => {
     // The siblings of a path may belong to other jobs.

@@ -5,7 +5,7 @@ import {
   isRecord,
   isScalar,
   memberOf,
-  type Collection,
+  type ComparedCollection,
   type Differences,
   type Node,
 } from '../changes/differences.js'
@@ -54,7 +54,7 @@ function shared<Value, Trait>(
   return traits.size === 1 ? [...traits][0] : undefined
 }
 
-function oddEntries(collection: Collection): readonly Finding[] {
+function oddEntries(collection: ComparedCollection): readonly Finding[] {
   const [before] = entriesOf(collection)
   const written = [...collection.added, ...collection.edited]
   if (before.length < 2 || written.length === 0) return []

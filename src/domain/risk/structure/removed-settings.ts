@@ -12,7 +12,7 @@ import {
 } from '../changes/differences.js'
 import { findingAt, shown, shownNames } from '../changes/wording.js'
 import { quantityAt } from '../relations/amounts.js'
-import { textOf } from '../relations/places.js'
+import { placeText } from '../relations/places.js'
 import type { Finding } from '../subject.js'
 import { isTypoOf } from '../values/names.js'
 import { isDispensable, isGuard, isProse, wordsIn } from './meanings.js'
@@ -117,7 +117,7 @@ function isOverride(record: ChangedRecord, member: Node): boolean {
   const name = wordsIn(member.key)
   if ([...record.name, ...name].includes('cpu') || name.at(-1) === 'resources') return true
   const key = record.name.at(-1) === 'timeout' ? record.key : member.key
-  const time = quantityAt({ ...member, key }, textOf(member.before))?.amounts.time ?? 0
+  const time = quantityAt({ ...member, key }, placeText(member.before))?.amounts.time ?? 0
   return wordsIn(key).includes('timeout') && time >= 60_000
 }
 

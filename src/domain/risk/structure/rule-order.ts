@@ -9,7 +9,7 @@ import {
   type ChangedList,
   type ChangedText,
   type Differences,
-  type Sides,
+  type DifferenceSides,
 } from '../changes/differences.js'
 import { linesOf } from '../changes/read-settings.js'
 import { findingAt } from '../changes/wording.js'
@@ -167,7 +167,7 @@ const isCatchAll = (rule: Rule | undefined): boolean => rule?.conditions.size ==
 
 function inList(
   list: ChangedList | ChangedText,
-  { before = [], after = [] }: Sides<readonly Json[]>,
+  { before = [], after = [] }: DifferenceSides<readonly Json[]>,
 ): Finding | undefined {
   if (before.length === 0 || after.length === 0) return undefined
   let [old, now] = [rulesOf(list.path, before), rulesOf(list.path, after)]

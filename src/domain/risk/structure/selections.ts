@@ -6,7 +6,7 @@ import {
   type ChangedLeaf,
   type ChangedRecord,
   type Differences,
-  type Place,
+  type DifferencePlace,
 } from '../changes/differences.js'
 import { findingAt, shown } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
@@ -101,7 +101,7 @@ function inverted(leaf: ChangedLeaf): Finding | undefined {
   })
 }
 
-function hasRefusingAction({ record }: Place): boolean {
+function hasRefusingAction({ record }: DifferencePlace): boolean {
   return ['action', 'then', 'effect', 'verdict', 'policy', 'Effect'].some((key) => {
     const action = memberOf(record.after, key)
     return typeof action === 'string' && isDenial(wordsIn(action))

@@ -6,16 +6,16 @@ import {
   memberOf,
   type ChangedLeaf,
   type Differences,
-  type Place,
+  type DifferencePlace,
 } from '../changes/differences.js'
 import { findingAt, shown } from '../changes/wording.js'
-import type { Edit, Finding } from '../subject.js'
+import type { RiskEdit, Finding } from '../subject.js'
 import { isDispensable, isEssential, isProse, vocabulary, wordsIn } from './meanings.js'
 import { isMoved } from './moves.js'
 
 export function findUnfilledValues(
   differences: Differences,
-  edits: readonly Edit[],
+  edits: readonly RiskEdit[],
 ): readonly Finding[] {
   const templated = syntaxesInUse(edits)
   return [
@@ -41,7 +41,12 @@ function blank(differences: Differences, leaf: ChangedLeaf): Finding | undefined
 
 const isOptional = vocabulary('suffix extra optional additional custom proxy')
 
-function blanked(differences: Differences, place: Place, before: Json, after: Json): Finding {
+function blanked(
+  differences: Differences,
+  place: DifferencePlace,
+  before: Json,
+  after: Json,
+): Finding {
   const isSpare =
     isProse(place) ||
     isDispensable([...wordsIn(place.path.split('/').slice(3).join()), ...place.words.slice(-8)]) ||
@@ -81,7 +86,7 @@ const syntaxes: readonly RegExp[] = [
 ]
 
 /** Returns the template syntaxes that the old values use. Their readers evidently fill those in. */
-function syntaxesInUse(edits: readonly Edit[]): (syntax: RegExp) => boolean {
+function syntaxesInUse(edits: readonly RiskEdit[]): (syntax: RegExp) => boolean {
   const known = new Map<RegExp, boolean>()
   const uses = (syntax: RegExp, value: Json | undefined): boolean =>
     typeof value === 'object' && value !== null

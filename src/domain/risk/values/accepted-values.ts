@@ -3,15 +3,15 @@ import { groupedBy } from '../../../base/grouped-by.js'
 import { differencesOf } from '../changes/compare.js'
 import type { ChangedLeaf, Scalar } from '../changes/differences.js'
 import { isPlain } from '../changes/tree.js'
-import type { Edit, PastChange } from '../subject.js'
+import type { RiskEdit, PastChange } from '../subject.js'
 import { weightOfEdit } from '../weight.js'
 
 export const didHarm = ({ outcome }: PastChange): boolean =>
   outcome === 'rolled-back' || outcome === 'blamed'
 
-export const textOf = (value: Scalar): string => (value === null ? '' : String(value))
+export const scalarText = (value: Scalar): string => (value === null ? '' : String(value))
 
-export function nameOf({ path, inside }: Pick<ChangedLeaf, 'path' | 'inside'>): string {
+export function leafName({ path, inside }: Pick<ChangedLeaf, 'path' | 'inside'>): string {
   return inside === '' ? path : `${path}.${inside}`
 }
 
@@ -28,7 +28,7 @@ const weightMax = 600_000
  * each time it is chosen. Rewriting the object around it is no choice, and says nothing about other values.
  */
 export function acceptedValues(
-  edits: readonly Edit[],
+  edits: readonly RiskEdit[],
   history: readonly PastChange[],
 ): (leaf: ChangedLeaf) => readonly string[] {
   const paths = new Set(edits.map(({ path }) => path))
@@ -43,14 +43,14 @@ export function acceptedValues(
       for (const leaf of leavesOf(edit)) writes.push({ leaf, isHarmful: didHarm(past) })
     }
   }
-  const byName = groupedBy(writes.reverse(), ({ leaf }) => nameOf(leaf))
+  const byName = groupedBy(writes.reverse(), ({ leaf }) => leafName(leaf))
   return (leaf) => {
     const accepted: string[] = []
     let last: Scalar | undefined
-    for (const write of [...(byName.get(nameOf(leaf)) ?? []), { leaf, isHarmful: true }]) {
+    for (const write of [...(byName.get(leafName(leaf)) ?? []), { leaf, isHarmful: true }]) {
       const { before, after } = write.leaf
-      if (before !== undefined && before !== last) accepted.push(textOf(before))
-      if (after !== undefined && !write.isHarmful) accepted.push(textOf(after))
+      if (before !== undefined && before !== last) accepted.push(scalarText(before))
+      if (after !== undefined && !write.isHarmful) accepted.push(scalarText(after))
       last = after
     }
     return accepted
@@ -58,9 +58,9 @@ export function acceptedValues(
 }
 
 /** Cached, because consecutive analyses see the same history. */
-const compared = new WeakMap<Edit, readonly Write['leaf'][]>()
+const compared = new WeakMap<RiskEdit, readonly Write['leaf'][]>()
 
-function leavesOf(edit: Edit): readonly Write['leaf'][] {
+function leavesOf(edit: RiskEdit): readonly Write['leaf'][] {
   let leaves = compared.get(edit)
   if (leaves === undefined) {
     const { path, before, after } = edit

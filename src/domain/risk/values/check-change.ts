@@ -9,7 +9,7 @@ import { compareCodeUnits, type Json, type JsonObject } from '../../../core/sign
 import { differencesOf } from '../changes/compare.js'
 import { isScalar, type ChangedLeaf } from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
-import type { Edit, Finding, PastChange, Subject } from '../subject.js'
+import type { RiskEdit, Finding, PastChange, Subject } from '../subject.js'
 import { didHarm } from './accepted-values.js'
 import { checkLeaves } from './check-leaves.js'
 import { checkNames } from './names.js'
@@ -59,7 +59,7 @@ const typesIn = caches.memoize((record: JsonObject): ReadonlyMap<string, readonl
 )
 
 /** Reports a change of type, such as from 30 to `"30"`, which many programs do not accept. */
-function checkKind(edit: Edit & { readonly inside: string }): readonly Finding[] {
+function checkKind(edit: RiskEdit & { readonly inside: string }): readonly Finding[] {
   const { path, inside, before, after } = edit
   if (before == null || after == null || typeof before === typeof after) return []
   if (inside === '' && isKillSwitch(path, before, after)) return []
@@ -88,7 +88,7 @@ function isCpuAmount(value: Json): boolean {
 }
 
 function checkFailedBefore(
-  edits: readonly Edit[],
+  edits: readonly RiskEdit[],
   history: readonly PastChange[],
 ): readonly Finding[] {
   const after = new Map(edits.map((edit) => [edit.path, JSON.stringify(edit.after)]))

@@ -3,21 +3,21 @@
  * cluster often has one earlier value of a key or none, so a finding needs more than a difference from that value.
  */
 import { differencesOf } from '../changes/compare.js'
-import type { ChangedLeaf, Place } from '../changes/differences.js'
+import type { ChangedLeaf, DifferencePlace } from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
 import type { Finding, Subject } from '../subject.js'
-import { acceptedValues, nameOf, textOf } from './accepted-values.js'
+import { acceptedValues, leafName, scalarText } from './accepted-values.js'
 import { choiceMismatch, rangeMismatch } from './check-value.js'
-import { brokenPath, fits, mismatchOf, type Form, type Mismatch } from './forms.js'
+import { brokenPath, fits, mismatchOf, type ValueForm, type Mismatch } from './forms.js'
 import { formByValues, isFreeText, isQualifier, suggestedForm } from './known-values.js'
 import { readValue } from './read-value.js'
-import { isSecret, shownValue, type Setting } from './setting.js'
+import { isSecret, shownValue, type RiskSetting } from './setting.js'
 
 export function checkLeaves(subject: Subject): readonly Finding[] {
   const acceptedAt = acceptedValues(subject.edits, subject.history)
   return differencesOf(subject).leaves.flatMap((leaf) => {
     if (leaf.after === undefined || leaf.path.startsWith('/sys/')) return []
-    const setting = { name: nameOf(leaf), text: textOf(leaf.after) }
+    const setting = { name: leafName(leaf), text: scalarText(leaf.after) }
     const accepted = acceptedAt(leaf)
     const found = accepted.includes(setting.text) ? undefined : mismatchAt(leaf, setting, accepted)
     if (found === undefined) return []
@@ -32,7 +32,7 @@ export function checkLeaves(subject: Subject): readonly Finding[] {
 
 function mismatchAt(
   leaf: ChangedLeaf,
-  setting: Setting,
+  setting: RiskSetting,
   accepted: readonly string[],
 ): Mismatch | undefined {
   const own = { name: meaningfulName(leaf), text: setting.text }
@@ -60,7 +60,7 @@ function mismatchAt(
 }
 
 /** Returns the key, after the key above it if it needs that to mean something: `threads.max`, `log.level`. */
-function meaningfulName(place: Place): string {
+function meaningfulName(place: DifferencePlace): string {
   const needsMore = place.name.every((word) => isQualifier(word) || parts.includes(word))
   if (!needsMore) return place.key
   let above = place.parent
@@ -72,13 +72,13 @@ function meaningfulName(place: Place): string {
 const parts = ['level', 'port', 'protocol', 'protocols']
 
 /** Earlier whole numbers do not exclude a fraction or a unit: a CPU limit of 1 may become 0.25 or 500m. */
-function loosened({ name }: Setting, form: Form | undefined): Form | undefined {
+function loosened({ name }: RiskSetting, form: ValueForm | undefined): ValueForm | undefined {
   if (isFreeText(name)) return undefined
   return form === 'count' || form === 'number' ? 'amount' : form
 }
 
 /** Many programs take half a second or one and a half gigabytes, but none takes half a millisecond or half a byte. */
-function isFineFraction(form: Form, { name, text }: Setting): boolean {
+function isFineFraction(form: ValueForm, { name, text }: RiskSetting): boolean {
   const isDivisible = form === 'duration' || form === 'size' || /\bcores\b/.test(name)
   if (readValue(text).kind !== 'fraction' || !isDivisible) return false
   return !/(?:[^a-z]ms|[a-z]Ms|millis|milliseconds|bytes)$/.test(name)
@@ -88,7 +88,7 @@ function isFineFraction(form: Form, { name, text }: Setting): boolean {
  * Only the name says what a new key takes, and names mislead: `workers` may be the URL that the workers use. So a value
  * counts only if it is a failed attempt at that form, or a word where a port or a count belongs.
  */
-function isFaultOfNewKey(form: Form, setting: Setting, { rule }: Mismatch): boolean {
+function isFaultOfNewKey(form: ValueForm, setting: RiskSetting, { rule }: Mismatch): boolean {
   const { kind } = readValue(setting.text)
   switch (rule) {
     case 'type':

@@ -4,12 +4,12 @@ import { checkIdle, idleSettings } from './idle-settings.js'
 import { learnValues } from './known-values.js'
 import { checkNames } from './names.js'
 import { checkOrders, isBroken, ordersByName } from './order.js'
-import type { Setting } from './setting.js'
+import type { RiskSetting } from './setting.js'
 
 /** Checks a whole configuration against known good configurations of the same system. */
 export function checkSettings(
-  settings: readonly Setting[],
-  good: readonly (readonly Setting[])[],
+  settings: readonly RiskSetting[],
+  good: readonly (readonly RiskSetting[])[],
 ): readonly Finding[] {
   const known = learnValues(good.flat())
   const usual = new Set(good.flatMap((other) => idleSettings(other).map(({ by }) => by.name)))
@@ -23,7 +23,10 @@ export function checkSettings(
   ]
 }
 
-function breaks(settings: readonly Setting[], [less, more]: readonly [string, string]): boolean {
+function breaks(
+  settings: readonly RiskSetting[],
+  [less, more]: readonly [string, string],
+): boolean {
   const find = (name: string) => settings.find((setting) => setting.name === name)
   const low = find(less)
   const high = find(more)

@@ -2,14 +2,20 @@ import { maxOf, minOf } from '../../../base/lists.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import { inSameUnit, readQuantity } from '../quantities/read-quantity.js'
 import type { Finding } from '../subject.js'
-import { describedChoices, isSecret, mentionsNumber, shownValue, type Setting } from './setting.js'
-import { brokenPath, mismatch, mismatchOf, type Form, type Mismatch } from './forms.js'
+import {
+  describedChoices,
+  isSecret,
+  mentionsNumber,
+  shownValue,
+  type RiskSetting,
+} from './setting.js'
+import { brokenPath, mismatch, mismatchOf, type ValueForm, type Mismatch } from './forms.js'
 import { isFreeText, isProse, type KnownValues } from './known-values.js'
 import { isTypoOf, wordsOf } from './names.js'
 import { amountOf, isBoolean, readValue } from './read-value.js'
 
 /** Checks that a value is plausible for its key. A value that was accepted before always passes. */
-export function checkValue(known: KnownValues, setting: Setting): Finding | undefined {
+export function checkValue(known: KnownValues, setting: RiskSetting): Finding | undefined {
   const accepted = known.accepted(setting.name)
   if (accepted.includes(setting.text)) return undefined
   const found = findMismatch(known, setting, accepted)
@@ -25,7 +31,7 @@ export function checkValue(known: KnownValues, setting: Setting): Finding | unde
 
 function findMismatch(
   known: KnownValues,
-  setting: Setting,
+  setting: RiskSetting,
   accepted: readonly string[],
 ): Mismatch | undefined {
   const { text } = setting
@@ -45,7 +51,7 @@ function findMismatch(
 const isWord = (text: string): boolean => /^[A-Za-z][\w-]*$/.test(text)
 
 /** Returns undefined if the key's description lists no values. */
-function checkByDescription({ text, note = '' }: Setting): 'listed' | Mismatch | undefined {
+function checkByDescription({ text, note = '' }: RiskSetting): 'listed' | Mismatch | undefined {
   const choices = isWord(text) ? describedChoices(note) : undefined
   if (choices === undefined) return undefined
   return choices.toLowerCase().includes(text.toLowerCase())
@@ -63,7 +69,7 @@ function checkByDescription({ text, note = '' }: Setting): 'listed' | Mismatch |
  * needs several words that came back.
  */
 export function choiceMismatch(
-  { name, text }: Setting,
+  { name, text }: RiskSetting,
   accepted: readonly string[],
   source: 'files' | 'history',
 ): Mismatch | undefined {
@@ -118,9 +124,9 @@ function styleOf(text: string): string {
 
 /** Reports a number of the right kind that is far outside the key's usual range. */
 export function rangeMismatch(
-  { name, text, note = '' }: Setting,
+  { name, text, note = '' }: RiskSetting,
   accepted: readonly string[],
-  form: Form | undefined,
+  form: ValueForm | undefined,
 ): Mismatch | undefined {
   const reading = readValue(text)
   const amount = amountOf(reading)
@@ -145,7 +151,7 @@ const codeMin = -9
 const int32Max = 2 ** 31 - 1
 
 /** The forms that usually have to fit into 32 bits. Sizes are usually 64-bit. */
-const narrow: ReadonlySet<Form> = new Set<Form>(['count', 'duration', 'extent'])
+const narrow: ReadonlySet<ValueForm> = new Set<ValueForm>(['count', 'duration', 'extent'])
 
 /**
  * Compares the value's ratio to the median with the interquartile ratio of the accepted values. A factor of 1000
@@ -164,7 +170,7 @@ function magnitudeMismatch(ratios: readonly number[]): Mismatch | undefined {
 }
 
 /** Divides each accepted value by the new one. Those in no comparable unit are left out: 30 may well mean `30s`. */
-function ratiosTo({ name, text }: Setting, accepted: readonly string[]): readonly number[] {
+function ratiosTo({ name, text }: RiskSetting, accepted: readonly string[]): readonly number[] {
   const words = wordsOf(name)
   const now = readQuantity(text, words)
   if (now === undefined) return []

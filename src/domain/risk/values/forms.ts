@@ -1,7 +1,7 @@
-import { isBoolean, readValue, type Reading } from './read-value.js'
+import { isBoolean, readValue, type ValueReading } from './read-value.js'
 
 /** The kind of value that a key takes. */
-export type Form =
+export type ValueForm =
   | 'switch'
   | 'count'
   | 'number'
@@ -28,14 +28,14 @@ export type Form =
   | 'tls version'
 
 /** Returns undefined if the value fits the form. Empty values and references always fit. */
-export function mismatchOf(form: Form, text: string): Mismatch | undefined {
+export function mismatchOf(form: ValueForm, text: string): Mismatch | undefined {
   const { kind } = readValue(text)
   return kind === 'empty' || kind === 'reference' ? undefined : checksByForm[form](text)
 }
 
-export const fits = (form: Form, text: string): boolean => mismatchOf(form, text) === undefined
+export const fits = (form: ValueForm, text: string): boolean => mismatchOf(form, text) === undefined
 
-const checksByForm: Readonly<Record<Form, (text: string) => Mismatch | undefined>> = {
+const checksByForm: Readonly<Record<ValueForm, (text: string) => Mismatch | undefined>> = {
   switch: (text) =>
     isBoolean(text) || /^[01]$/.test(text) || isListOfParts(text)
       ? undefined
@@ -122,7 +122,7 @@ function extent(text: string): Mismatch | undefined {
   return /^0?\.\d+$/.test(text) ? undefined : quantity(text, ['int', 'percentage', 'measure'])
 }
 
-function quantity(text: string, kinds: readonly Reading['kind'][]): Mismatch | undefined {
+function quantity(text: string, kinds: readonly ValueReading['kind'][]): Mismatch | undefined {
   const reading = readValue(text)
   if (kinds.includes(reading.kind) || noQuantity.test(text)) return undefined
   switch (reading.kind) {

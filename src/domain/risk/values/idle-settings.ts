@@ -1,15 +1,15 @@
 import type { Finding } from '../subject.js'
-import { dependsOn, describesOff, type Setting } from './setting.js'
+import { dependsOn, describesOff, type RiskSetting } from './setting.js'
 
 /** A switch that is off, and the keys that have no effect while it is: `tls.enabled` and `tls.port`. */
 interface Idle {
-  readonly by: Setting
+  readonly by: RiskSetting
   readonly names: readonly string[]
   /** True if the keys' descriptions state the dependency, and false if it is inferred from their names. */
   readonly isDescribed: boolean
 }
 
-export function idleSettings(settings: readonly Setting[]): readonly Idle[] {
+export function idleSettings(settings: readonly RiskSetting[]): readonly Idle[] {
   return settings.filter(isOff).flatMap((by) => {
     const stem = by.name.replace(/[._-]?enabled?$/i, '')
     const described = settings.filter(({ note = '' }) => dependsOn(note, by.name))
@@ -20,7 +20,7 @@ export function idleSettings(settings: readonly Setting[]): readonly Idle[] {
   })
 }
 
-const isOff = ({ text, note = '' }: Setting): boolean =>
+const isOff = ({ text, note = '' }: RiskSetting): boolean =>
   /^(false|no|off|disabled)$/i.test(text) || (/^-?\d+$/.test(text) && describesOff(note, text))
 
 const isBelow = (name: string, stem: string): boolean =>
@@ -28,7 +28,7 @@ const isBelow = (name: string, stem: string): boolean =>
 
 /** Reports keys whose switch is off. `usual` lists the switches for which good configurations have such keys too. */
 export function checkIdle(
-  settings: readonly Setting[],
+  settings: readonly RiskSetting[],
   usual: ReadonlySet<string>,
 ): readonly Finding[] {
   return idleSettings(settings)

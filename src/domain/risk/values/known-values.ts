@@ -1,23 +1,23 @@
 import { groupedBy } from '../../../base/grouped-by.js'
 import { memoized } from '../memoized.js'
-import { describesSwitch, type Setting } from './setting.js'
-import { fits, type Form } from './forms.js'
+import { describesSwitch, type RiskSetting } from './setting.js'
+import { fits, type ValueForm } from './forms.js'
 import { wordsOf } from './names.js'
-import { isBoolean, readValue, type Reading } from './read-value.js'
+import { isBoolean, readValue, type ValueReading } from './read-value.js'
 
 /** Knowledge learned from previously accepted values. The order of the examples does not matter. */
 export interface KnownValues {
   names(): Iterable<string>
   accepted(name: string): readonly string[]
   /** Infers a key's form from its values, its name, and similarly named keys. */
-  formOf(setting: Setting): Form | undefined
+  formOf(setting: RiskSetting): ValueForm | undefined
 }
 
-export function learnValues(examples: readonly Setting[]): KnownValues {
+export function learnValues(examples: readonly RiskSetting[]): KnownValues {
   const byName = groupedBy(examples, ({ name }) => name)
-  let bySubject: ReadonlyMap<string, readonly Setting[]> | undefined
+  let bySubject: ReadonlyMap<string, readonly RiskSetting[]> | undefined
   /** Cached, because an import has hundreds of similarly named keys. */
-  const forms = new Map<string, Form | undefined>()
+  const forms = new Map<string, ValueForm | undefined>()
   const accepted = (name: string): readonly string[] =>
     byName.get(name)?.map(({ text }) => text) ?? []
 
@@ -48,21 +48,25 @@ export function learnValues(examples: readonly Setting[]): KnownValues {
 }
 
 /** Returns the form that the key's description or name suggests. */
-export function suggestedForm({ name, text, note = '' }: Setting): Form | undefined {
+export function suggestedForm({ name, text, note = '' }: RiskSetting): ValueForm | undefined {
   if (dualSubjects.has(subjectOf(name)) && isBoolean(text)) return undefined
   return describesSwitch(note) ? 'switch' : formByName(name)
 }
 
-const isNumeric = (form: Form | undefined): form is Form => form === 'count' || form === 'number'
+const isNumeric = (form: ValueForm | undefined): form is ValueForm =>
+  form === 'count' || form === 'number'
 
 /** A number does not show all that its key takes: a CPU limit may be `500m`, and an image's tag any text. */
-function numericForm(name: string, form: Form): Form | undefined {
+function numericForm(name: string, form: ValueForm): ValueForm | undefined {
   if (isFreeText(name)) return undefined
   return wordsOf(name).slice(-2).includes('cpu') ? 'amount' : form
 }
 
 /** Infers a form from keys with the same subject. `suggested` is the form that the key's own name suggests. */
-function formByAlike(alike: readonly Setting[], suggested: Form | undefined): Form | undefined {
+function formByAlike(
+  alike: readonly RiskSetting[],
+  suggested: ValueForm | undefined,
+): ValueForm | undefined {
   if (suggested === undefined) {
     const names = new Set(alike.map(({ name }) => name))
     return names.size < alikeMin ? undefined : formByValues(alike.map(({ text }) => text))
@@ -84,7 +88,7 @@ function beginsWithWord(text: string): boolean {
 const alikeMin = 3
 
 /** Returns the narrowest form that fits all the values. */
-export function formByValues(texts: readonly string[]): Form | undefined {
+export function formByValues(texts: readonly string[]): ValueForm | undefined {
   const kinds = new Set(texts.map((text) => readValue(text).kind))
   kinds.delete('empty')
   kinds.delete('reference')
@@ -93,7 +97,7 @@ export function formByValues(texts: readonly string[]): Form | undefined {
   return byKinds.find(([, allowed]) => [...kinds].every((kind) => allowed.includes(kind)))?.[0]
 }
 
-const byKinds: readonly (readonly [Form, readonly Reading['kind'][]])[] = [
+const byKinds: readonly (readonly [ValueForm, readonly ValueReading['kind'][]])[] = [
   ['switch', ['bool']],
   ['count', ['int']],
   ['number', ['int', 'fraction', 'percentage']],
@@ -105,7 +109,7 @@ const byKinds: readonly (readonly [Form, readonly Reading['kind'][]])[] = [
 ]
 
 /** `.port` holds a port and `-timeout-ms` a duration, in any system. Returns undefined if the name gives no hint. */
-export const formByName = memoized((name): Form | undefined => {
+export const formByName = memoized((name): ValueForm | undefined => {
   const words = headOf(wordsOf(name))
   const phrase = words.join(' ')
   const suggested = byPhrase.find(([pattern]) => pattern.test(phrase))?.[1]
@@ -122,7 +126,7 @@ export const formByName = memoized((name): Form | undefined => {
 })
 
 /** Returns the form of a minimum or maximum. A bound on countable things, such as `max.files`, is a whole number. */
-function boundedForm(subject: string): Form | undefined {
+function boundedForm(subject: string): ValueForm | undefined {
   if (free.has(subject)) return undefined
   return /[^s]s$/.test(subject) ? 'extent' : 'amount'
 }
@@ -147,7 +151,7 @@ function headOf(words: readonly string[]): readonly string[] {
   return head.length === 0 ? words : head
 }
 
-const byPhrase: readonly (readonly [RegExp, Form])[] = [
+const byPhrase: readonly (readonly [RegExp, ValueForm])[] = [
   [/\blog(ger|ging)? ?level$/, 'log level'],
   [/\b(tls|ssl)\b.*\bprotocols?$/, 'tls version'],
   [/\bumask\b/, 'permissions'],
@@ -194,7 +198,7 @@ export const isProse = (name: string): boolean => prose.has(subjectOf(name))
 const labels = list('name id tag version revision commit sha ref branch prefix suffix')
 const prose = list('title description label message text comment note summary')
 
-const bySubject: ReadonlyMap<string, Form> = new Map(
+const bySubject: ReadonlyMap<string, ValueForm> = new Map(
   (
     [
       ['switch', 'allowed enforced recursive startup shutdown'],
@@ -219,7 +223,7 @@ const bySubject: ReadonlyMap<string, Form> = new Map(
 )
 
 /** Suffixes of names that are written as one word: `clientport`, `rootdir`, `pidfile`. */
-const bySuffix: readonly (readonly [RegExp, Form])[] = [
+const bySuffix: readonly (readonly [RegExp, ValueForm])[] = [
   [/^(?!.*(sup|im|ex|re|trans|view|pass)port)\w*ports?$/, 'port'],
   [/(dir|file)$/, 'path'],
   [/timeout$/, 'duration'],
@@ -227,6 +231,6 @@ const bySuffix: readonly (readonly [RegExp, Form])[] = [
   [/perms?$/, 'permissions'],
 ]
 
-const quantities: ReadonlySet<Form> = new Set<Form>([
+const quantities: ReadonlySet<ValueForm> = new Set<ValueForm>([
   ...(['count', 'duration', 'size', 'extent', 'number', 'amount', 'port'] as const),
 ])

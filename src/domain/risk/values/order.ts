@@ -2,7 +2,7 @@ import { inSameUnit, readQuantity } from '../quantities/read-quantity.js'
 import type { Finding } from '../subject.js'
 import { wordsOf } from './names.js'
 import { amountOf, readValue } from './read-value.js'
-import type { Setting } from './setting.js'
+import type { RiskSetting } from './setting.js'
 
 /** Two names that differ only in such a pair of words are a lower and an upper bound. */
 const opposites: readonly (readonly [less: string, more: string])[] = [
@@ -53,7 +53,7 @@ function counterpartsOf(word: string): readonly string[] {
 
 /** Reports a violated order on both keys, because either may be the wrong one. */
 export function checkOrders(
-  settings: ReadonlyMap<string, Setting>,
+  settings: ReadonlyMap<string, RiskSetting>,
   orders: readonly Order[],
 ): readonly Finding[] {
   return orders.flatMap(([lessName, moreName]) => {
@@ -76,7 +76,7 @@ export function checkOrders(
 }
 
 /** A negative upper value is a code such as "no limit", and bounds nothing. */
-export function isBroken(less: Setting, more: Setting): boolean {
+export function isBroken(less: RiskSetting, more: RiskSetting): boolean {
   const [a, b] = [less, more].map(({ name, text }) => readQuantity(text, wordsOf(name)))
   // Beside a value with a unit, a plain number is taken as bytes or milliseconds.
   const [low, high] =

@@ -5,7 +5,7 @@
 import { memoized } from '../memoized.js'
 import { readQuantity, type Quantity } from '../quantities/read-quantity.js'
 
-export type Reading =
+export type ValueReading =
   /** An empty string, or a word such as `none`. */
   | { readonly kind: 'empty' }
   /** A value that is computed elsewhere, and unknown here: `${dir}/x`, `{{ port }}`, `$HOME`, `60 * 60`. */
@@ -44,7 +44,7 @@ export const isBoolean = (text: string): boolean => /^(true|false|yes|no|on|off)
 const elsewhere =
   /\$[{(]|\{\{|\{\w+\}|##\w|^@\w+@$|^<\w[^>]*>$|^\$\w|%\(|<%|^[\w.]+\(.*\)$|^\d+(\s*\*\s*\d+)+$/
 
-export const readValue = memoized((text): Reading => {
+export const readValue = memoized((text): ValueReading => {
   if (/^(|none|null|nil|~)$/i.test(text)) return { kind: 'empty' }
   if (elsewhere.test(text)) return { kind: 'reference' }
   if (isBoolean(text)) return { kind: 'bool' }
@@ -67,7 +67,7 @@ export const readValue = memoized((text): Reading => {
 })
 
 /** Returns a value as a number in milliseconds, in bytes or without a unit. Undefined if it is not numeric. */
-export function amountOf(reading: Reading): number | undefined {
+export function amountOf(reading: ValueReading): number | undefined {
   switch (reading.kind) {
     case 'int':
     case 'fraction':

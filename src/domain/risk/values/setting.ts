@@ -1,7 +1,7 @@
 import { mentionsSecret } from '../../../base/secret-names.js'
 
 /** One key of a configuration and its value, as they are written. */
-export interface Setting {
+export interface RiskSetting {
   readonly name: string
   readonly text: string
   /** The key's description in the configuration file, such as the comment above it. */
@@ -60,12 +60,12 @@ export function describesOff(note: string, text: string): boolean {
 }
 
 /** Returns true if the key or its value suggests a secret, which must not be shown or compared. */
-export function isSecret({ name, text }: Pick<Setting, 'name' | 'text'>): boolean {
+export function isSecret({ name, text }: Pick<RiskSetting, 'name' | 'text'>): boolean {
   return mentionsSecret(name) || mentionsSecret(text)
 }
 
 /** Formats a value for a finding: shortened, and without secrets. */
-export function shownValue(setting: Pick<Setting, 'name' | 'text'>): string {
+export function shownValue(setting: Pick<RiskSetting, 'name' | 'text'>): string {
   if (isSecret(setting)) return 'The value'
   // Credentials come before the host: `redis://:password@host`.
   const line = setting.text.replace(/\s+/g, ' ').replace(/:\/\/[^/@]*@/g, '://…@')

@@ -7,9 +7,9 @@ import {
   readReport,
   riskLabel,
   type Basis,
-  type Coverage,
+  type BasisCoverage,
   type InputLimit,
-  type Obstacle,
+  type BasisObstacle,
   type Rating,
   type RiskReport,
   type Severity,
@@ -61,7 +61,7 @@ export function verdictText(report: Pick<RiskReport, 'basis' | 'findings'>): str
   return isGrave && !hasGap ? undefined : coverageText(report)
 }
 
-const obstacles: Readonly<Record<Obstacle, string>> = {
+const obstacles: Readonly<Record<BasisObstacle, string>> = {
   sealed: 'a sealed value',
   unopened: 'a text that is too large to open, or changes its format',
   code: 'a version, image or digest, whose content is not seen',
@@ -74,7 +74,7 @@ const obstacles: Readonly<Record<Obstacle, string>> = {
   leap: 'an amount more than doubles or halves, and nothing says what the system bears',
 }
 
-const briefObstacles: Readonly<Record<Obstacle, string>> = {
+const briefObstacles: Readonly<Record<BasisObstacle, string>> = {
   sealed: 'a sealed value',
   unopened: 'a large or reformatted text',
   code: 'the content of an image or version',
@@ -184,11 +184,11 @@ function counted(count: number, noun: string): string {
   return count === 1 ? `1 ${noun}` : `${count === 0 ? 'no' : count} ${noun}s`
 }
 
-function named(noun: string, coverage: Coverage): string {
+function named(noun: string, coverage: BasisCoverage): string {
   return `${noun}${coverage.count === 1 ? '' : 's'} ${namesText(coverage)}`
 }
 
-function namesText({ count, names }: Pick<Coverage, 'count' | 'names'>): string {
+function namesText({ count, names }: Pick<BasisCoverage, 'count' | 'names'>): string {
   const more = count - names.length
   return `${names.map(escapeLine).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }

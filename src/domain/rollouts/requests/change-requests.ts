@@ -1,7 +1,7 @@
 /** Follows the requests of one service through one change. */
 import type { Id, Ms } from '../../../core/approval/index.js'
 import { maxOf, pushAll } from '../../../base/lists.js'
-import { HarmTests, type Harm, type Sample } from './harm-tests.js'
+import { HarmTests, type TestedHarm, type HarmSample } from './harm-tests.js'
 import { intervalMs, type ReplicaTraffic } from './replica-traffic.js'
 import { meanDoublings, noTraffic, summarise, sumTraffic, type Traffic } from './traffic.js'
 import type { RequestFinding, ServiceRequests } from './types.js'
@@ -72,12 +72,12 @@ export class ChangeRequests {
     this.#harmedSince = this.#harm && (this.#harmedSince ?? at - intervalMs)
   }
 
-  #test(changed: Groups['with'], others: Sample, applied: number): void {
-    const add = (tests: HarmTests, samples: readonly Sample[]): void => {
+  #test(changed: Groups['with'], others: HarmSample, applied: number): void {
+    const add = (tests: HarmTests, samples: readonly HarmSample[]): void => {
       tests.add(samples, others, Math.floor((samples.length * (100 - applied)) / 100))
     }
     const bySigner = new Map<Id, HarmTests>()
-    const all: Sample[] = []
+    const all: HarmSample[] = []
     for (const [signer, replicas] of changed) {
       const samples = replicas.flatMap((replica) => this.#sampleOf(replica, others.latest) ?? [])
       pushAll(all, samples)
@@ -91,7 +91,7 @@ export class ChangeRequests {
     this.#isCompared = all.length > 0
   }
 
-  #sampleOf(replica: ReplicaTraffic, others: Traffic): Sample | undefined {
+  #sampleOf(replica: ReplicaTraffic, others: Traffic): HarmSample | undefined {
     const { latest, past: recent } = replica
     const usual = [this.#pasts.get(replica), this.#pastOfNew, others].find(
       (one) => one !== undefined && one.requests >= usualRequestsMin,
@@ -100,7 +100,7 @@ export class ChangeRequests {
   }
 
   /** The replicas of one signer can make the stage wait, but only all together undo the change. */
-  get #harm(): Harm | undefined {
+  get #harm(): TestedHarm | undefined {
     const [ofOne] = Array.from(this.#testsBySigner.values()).flatMap(({ harm }) => harm ?? [])
     return this.#tests.harm ?? (ofOne && { ...ofOne, finding: 'doubtful' })
   }

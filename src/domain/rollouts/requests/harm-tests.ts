@@ -12,14 +12,14 @@ import { addTraffic, meanDoublings, noTraffic, sumTraffic, type Traffic } from '
 import type { RequestHarm } from './types.js'
 
 /** The latest interval of some replicas, and what is usual for them. */
-export interface Sample {
+export interface HarmSample {
   readonly latest: Traffic
   readonly usual: Traffic
   /** The minutes before the latest interval. */
   readonly recent?: Traffic
 }
 
-export interface Harm {
+export interface TestedHarm {
   readonly finding: 'doubtful' | 'raised' | 'harmed'
   readonly harm: RequestHarm
 }
@@ -27,8 +27,8 @@ export interface Harm {
 /** The evidence is undefined if the interval has too few requests to say anything. */
 interface Measure {
   /** Higher for a replica that is worse off than usual. */
-  readonly badness: (sample: Sample) => number
-  readonly againstUsual: (samples: readonly Sample[], own: Sample) => number | undefined
+  readonly badness: (sample: HarmSample) => number
+  readonly againstUsual: (samples: readonly HarmSample[], own: HarmSample) => number | undefined
   readonly againstOthers: (own: Traffic, others: Traffic) => number | undefined
 }
 
@@ -53,10 +53,10 @@ const measures: Readonly<Record<RequestHarm, Measure>> = {
 
 /** The evidence of an interval that says nothing. So a finding does not outlast the traffic by more than two minutes. */
 const fading = 0.8
-const nobody: Sample = { latest: noTraffic, usual: noTraffic }
+const nobody: HarmSample = { latest: noTraffic, usual: noTraffic }
 
 /** In the usual traffic of the sum, each replica has the share that it has of the latest requests. */
-function sumSamples(samples: readonly Sample[]): Sample {
+function sumSamples(samples: readonly HarmSample[]): HarmSample {
   return {
     latest: sumTraffic(samples.map(({ latest }) => latest)),
     usual: samples.reduce(
@@ -78,7 +78,7 @@ export class HarmTests {
    * Takes one interval. The `excused` worst samples are left out, as a rule lets some replicas fail. So one bad host, or
    * one that lies, does not decide for a large group.
    */
-  add(samples: readonly Sample[], others: Sample = nobody, excused = 0): void {
+  add(samples: readonly HarmSample[], others: HarmSample = nobody, excused = 0): void {
     const hasOthers = others.latest.requests > 0
     // A load balancer takes the traffic from replicas that fail, which does not clear them.
     if (hasOthers && samples.every(({ latest }) => latest.requests === 0)) return
@@ -102,11 +102,11 @@ export class HarmTests {
   }
 
   /** Returns the gravest finding. */
-  get harm(): Harm | undefined {
+  get harm(): TestedHarm | undefined {
     const find = (
-      finding: Harm['finding'],
+      finding: TestedHarm['finding'],
       holds: (usual: SequentialTest, others: SequentialTest) => boolean,
-    ): Harm | undefined => {
+    ): TestedHarm | undefined => {
       const test = this.#tests.find(({ usual, others }) => holds(usual, others))
       return test && { finding, harm: test.harm }
     }

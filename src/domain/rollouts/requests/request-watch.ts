@@ -9,10 +9,10 @@ import {
 import { eachInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
 import { serviceNameOf, serviceOf } from '../known-unit.js'
-import { countingServicesPerSignerMax, unitForgottenAfterMs } from '../limits.js'
+import { countingServicesPerSignerMax, replicaForgottenAfterMs } from '../limits.js'
 import type { Reach } from '../reach.js'
-import { countingReporters, distinctReporters, type Documents } from '../reporters.js'
-import type { KnownUnit } from '../types.js'
+import { countingReporters, distinctReporters, type ReporterDocuments } from '../reporters.js'
+import type { KnownReplica } from '../types.js'
 import { ChangeRequests } from './change-requests.js'
 import { intervalMs, ReplicaTraffic } from './replica-traffic.js'
 import { trafficOf } from './traffic.js'
@@ -46,21 +46,21 @@ export interface FollowedChange {
 
 interface Moment {
   readonly nowMs: Ms
-  readonly units: readonly KnownUnit[]
-  readonly reads: Documents
+  readonly units: readonly KnownReplica[]
+  readonly reads: ReporterDocuments
 }
 
-interface Replica {
-  unit: KnownUnit
+interface WatchedReplica {
+  unit: KnownReplica
   readonly traffic: ReplicaTraffic
   /** When it was last seen in an attempt of a comparison, or with a change that is undone. */
   strayedAt: Ms
 }
 
 /** Those of one service. `all` also has those that have gone, whose past may stand in for that of a new one. */
-interface Replicas {
-  readonly all: readonly Replica[]
-  readonly counting: readonly Replica[]
+interface WatchedReplicas {
+  readonly all: readonly WatchedReplica[]
+  readonly counting: readonly WatchedReplica[]
 }
 
 interface Followed {
@@ -70,10 +70,11 @@ interface Followed {
   readonly reads: readonly string[]
 }
 
-const keyOf = (unit: KnownUnit): string => `${unit.signer} ${serviceOf(unit)}\n${unit.unit}`
+const keyOf = (replica: KnownReplica): string =>
+  `${replica.signer} ${serviceOf(replica)}\n${replica.unit}`
 
 export class RequestWatch {
-  readonly #replicas = new Map<string, Replica>()
+  readonly #replicas = new Map<string, WatchedReplica>()
   /** By {@link serviceOf}, and then by change. */
   #followed = new Map<string, ReadonlyMap<Hex16, Followed>>()
   #alarms: ReadonlyMap<string, ReadonlyMap<Hex16, ServiceRequests>> = new Map()
@@ -101,8 +102,8 @@ export class RequestWatch {
   }
 
   /** Returns undefined if the replica does not count its requests, or has only just begun. */
-  requestsPerSecond(unit: KnownUnit): number | undefined {
-    return unit.requests && this.#replicas.get(keyOf(unit))?.traffic.perSecond
+  requestsPerSecond(replica: KnownReplica): number | undefined {
+    return replica.requests && this.#replicas.get(keyOf(replica))?.traffic.perSecond
   }
 
   /** `changes` are in the order of their activation. Call it at least once a second. */
@@ -135,13 +136,13 @@ export class RequestWatch {
 
   /** Ends the interval of each replica that counts, and returns those. */
   *#count(
-    units: readonly KnownUnit[],
+    replicas: readonly KnownReplica[],
     undone: readonly FollowedChange[],
     nowMs: Ms,
-  ): Steps<ReadonlySet<Replica>> {
-    const counting = new Set<Replica>()
+  ): Steps<ReadonlySet<WatchedReplica>> {
+    const counting = new Set<WatchedReplica>()
     const hasRoomFor = roomForServices()
-    yield* eachInSteps(units, (unit) => {
+    yield* eachInSteps(replicas, (unit) => {
       if (unit.requests === undefined || unit.presence !== 'reporting' || unit.isReplaced) return
       if (!hasRoomFor(unit)) return
       const key = keyOf(unit)
@@ -160,32 +161,33 @@ export class RequestWatch {
       replica.traffic.next(trafficOf(unit.requests), unit.heardAt, coldAt, unit.countedAt)
     })
     // A replica that restarts keeps its past. New names come without end, so few are kept that have gone.
-    const isCrowded = this.#replicas.size > 2 * units.length
+    const isCrowded = this.#replicas.size > 2 * replicas.length
     yield* eachInSteps(this.#replicas, ([key, replica]) => {
-      const isOld = isCrowded || nowMs > replica.unit.heardAt + unitForgottenAfterMs
+      const isOld = isCrowded || nowMs > replica.unit.heardAt + replicaForgottenAfterMs
       if (isOld && !counting.has(replica)) this.#replicas.delete(key)
     })
     return counting
   }
 }
 
-const trafficIn = (some: readonly Replica[]): ReplicaTraffic[] => some.map((one) => one.traffic)
+const trafficIn = (some: readonly WatchedReplica[]): ReplicaTraffic[] =>
+  some.map((one) => one.traffic)
 
 const isUndone = ({ reach }: FollowedChange): boolean => reach.change.rolledBackAt !== undefined
 
-const lacksRollback = (unit: KnownUnit, reach: Reach): boolean =>
-  unit.revision < (reach.change.rolledBackAt ?? 0) &&
-  reach.isReadBy(unit) &&
-  reach.deliveredAt(unit) !== undefined &&
-  sideOf(unit, reach) !== 'with'
+const lacksRollback = (replica: KnownReplica, reach: Reach): boolean =>
+  replica.revision < (reach.change.rolledBackAt ?? 0) &&
+  reach.isReadBy(replica) &&
+  reach.deliveredAt(replica) !== undefined &&
+  sideOf(replica, reach) !== 'with'
 
-function roomForServices(): (unit: KnownUnit) => boolean {
+function roomForServices(): (replica: KnownReplica) => boolean {
   const bySigner = new Map<Id, Set<string>>()
-  return (unit) => {
-    const services = bySigner.get(unit.signer) ?? new Set()
-    bySigner.set(unit.signer, services)
-    if (services.size < countingServicesPerSignerMax) services.add(serviceOf(unit))
-    return services.has(serviceOf(unit))
+  return (replica) => {
+    const services = bySigner.get(replica.signer) ?? new Set()
+    bySigner.set(replica.signer, services)
+    if (services.size < countingServicesPerSignerMax) services.add(serviceOf(replica))
+    return services.has(serviceOf(replica))
   }
 }
 
@@ -213,7 +215,7 @@ function isOver(
 function* followAll(
   all: readonly FollowedChange[],
   known: ReadonlyMap<Hex16, Followed>,
-  replicas: Replicas,
+  replicas: WatchedReplicas,
   moment: Moment,
 ): Steps<ReadonlyMap<Hex16, Followed>> {
   const reads = [...new Set(replicas.counting.flatMap(({ unit }) => unit.reads))]
@@ -240,19 +242,21 @@ function* followAll(
 function* follow(
   { reach, reports = { from: [], applied: appliedByDefault } }: FollowedChange,
   known: ChangeRequests | undefined,
-  { all, counting }: Replicas,
+  { all, counting }: WatchedReplicas,
   { nowMs, reads }: Moment,
 ): Steps<ChangeRequests | undefined> {
   const reporters = yield* distinctReporters(all.map(({ unit }) => unit))
   const signers = new Set(
     reporters.filter(countingReporters(reads, reports)).map((one) => one.signer),
   )
-  const counts = ({ unit }: Replica): boolean => signers.has(unit.signer) && reach.isReadBy(unit)
+  const counts = ({ unit }: WatchedReplica): boolean =>
+    signers.has(unit.signer) && reach.isReadBy(unit)
   const replicas = counting.filter(counts)
   const [first] = replicas
   if (first === undefined) return known
   const sides = yield* reach.map(replicas, ({ unit }) => sideOf(unit, reach))
-  const on = (side: Side): readonly Replica[] => replicas.filter((_one, at) => sides[at] === side)
+  const on = (side: Side): readonly WatchedReplica[] =>
+    replicas.filter((_one, at) => sides[at] === side)
   const bySigner = yield* groupInSteps(on('with'), ({ unit }) => unit.signer)
   const changed = new Map(Array.from(bySigner, ([signer, own]) => [signer, trafficIn(own)]))
   const requests =
@@ -263,14 +267,14 @@ function* follow(
 
 type Side = 'with' | 'without' | 'unknown'
 
-function sideOf(unit: KnownUnit, reach: Reach): Side {
-  const { revision, early = [], ahead = [], heldBack = [], skipped = [] } = unit
-  const at = reach.deliveredAt(unit)
+function sideOf(replica: KnownReplica, reach: Reach): Side {
+  const { revision, early = [], ahead = [], heldBack = [], skipped = [] } = replica
+  const at = reach.deliveredAt(replica)
   if (at === undefined)
     return early.includes(reach.change.delivery.moves[0]?.index ?? 0) ? 'with' : 'without'
   if (heldBack.includes(at) || skipped.includes(at)) return 'without'
-  if (unit.turn?.state === 'taking' || unit.isRestartDue === true) return 'unknown'
-  return revision >= reach.dueAt(unit, at) || ahead.includes(at) ? 'with' : 'without'
+  if (replica.turn?.state === 'taking' || replica.isRestartDue === true) return 'unknown'
+  return revision >= reach.dueAt(replica, at) || ahead.includes(at) ? 'with' : 'without'
 }
 
 /**

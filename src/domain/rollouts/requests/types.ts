@@ -65,7 +65,7 @@ export interface ServiceForecast {
 }
 
 /** What will watch a change that is not active yet. */
-export interface Forecast {
+export interface WatchForecast {
   /** Those that are watched least. */
   readonly services: readonly ServiceForecast[]
   readonly servicesTotal: number

@@ -3,9 +3,9 @@ import { durationMs, type Stage } from '../../../core/approval/index.js'
 import { filterInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
 import { hasLabels, serviceNameOf, serviceOf } from '../known-unit.js'
-import type { KnownUnit } from '../types.js'
+import type { KnownReplica } from '../types.js'
 import { msUntilNoticed } from './forecast.js'
-import type { Forecast, ForecastLimit, ServiceForecast } from './types.js'
+import type { WatchForecast, ForecastLimit, ServiceForecast } from './types.js'
 
 const servicesNamedMax = 2
 
@@ -16,14 +16,14 @@ export interface PlannedChange {
   readonly hasMetrics: boolean
 }
 
-type PerSecond = (unit: KnownUnit) => number | undefined
+type PerSecond = (replica: KnownReplica) => number | undefined
 
 /** `readers` are the running replicas that read it, and whose reports count. Returns undefined if there are none. */
 export function* forecastFor(
   change: PlannedChange,
-  readers: readonly KnownUnit[],
+  readers: readonly KnownReplica[],
   perSecondOf: PerSecond,
-): Steps<Forecast | undefined> {
+): Steps<WatchForecast | undefined> {
   const services: ServiceForecast[] = []
   for (const replicas of (yield* groupInSteps(readers, serviceOf)).values()) {
     const [first] = replicas
@@ -51,7 +51,7 @@ const strengthOf = ({ sees, noticedMs, limit }: ServiceForecast): number =>
 
 function* watchOf(
   { stages, limit: given }: PlannedChange,
-  replicas: readonly KnownUnit[],
+  replicas: readonly KnownReplica[],
   perSecondOf: PerSecond,
 ): Steps<Omit<ServiceForecast, 'service' | 'reader'>> {
   const counting = yield* filterInSteps(replicas, ({ requests }) => requests !== undefined)
@@ -60,15 +60,15 @@ function* watchOf(
     const sees = isUnchecked ? 'crashes' : 'health'
     return { sees, ...(given && given !== 'protected' && { limit: given }) }
   }
-  const measured = yield* filterInSteps(counting, (unit) => perSecondOf(unit) !== undefined)
+  const measured = yield* filterInSteps(counting, (replica) => perSecondOf(replica) !== undefined)
   if (measured.length === 0) return { sees: 'requests' }
-  const sumOf = (units: readonly KnownUnit[]): number =>
-    units.reduce((sum, unit) => sum + (perSecondOf(unit) ?? 0), 0)
+  const sumOf = (units: readonly KnownReplica[]): number =>
+    units.reduce((sum, replica) => sum + (perSecondOf(replica) ?? 0), 0)
   const perSecond = sumOf(measured)
   const [stage] = stages.length > 1 ? stages : []
   const labelled =
     stage && 'labels' in stage
-      ? yield* filterInSteps(replicas, (unit) => hasLabels(unit, stage.labels))
+      ? yield* filterInSteps(replicas, (replica) => hasLabels(replica, stage.labels))
       : undefined
   // A share has at least one replica of each service, and nobody knows yet which.
   const share = stage && 'share' in stage ? stage.share : 100

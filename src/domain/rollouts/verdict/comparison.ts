@@ -14,7 +14,7 @@ import { endedRunsOf, isDown, isFailing, loopOf, reportedWithinMs } from '../acc
 import { isTakingTurn } from '../known-unit.js'
 import { intervalMs } from '../requests/replica-traffic.js'
 import { provenMs } from '../services.js'
-import type { KnownUnit } from '../types.js'
+import type { KnownReplica } from '../types.js'
 
 /** Each attempt is watched for longer than the failure took to show, or a restart would hide a leak. */
 const watched = {
@@ -40,10 +40,10 @@ const lead = {
  * - `restarted`: both helped.
  * - `declined`: the replica could not verify the earlier values, or was stopped before it could try them.
  */
-export type Outcome = 'confirmed' | 'cleared' | 'restarted' | 'declined'
+export type ComparisonOutcome = 'confirmed' | 'cleared' | 'restarted' | 'declined'
 
 /** What is wrong with the replicas: they fail, or they run and their own counts show more errors or slower answers. */
-export type Symptom = 'failure' | 'requests'
+export type ComparisonSymptom = 'failure' | 'requests'
 
 /** The time for which the first has been healthy with the earlier values. */
 interface Well {
@@ -73,35 +73,38 @@ type Phase =
 
 type AfterRecovery = Exclude<Phase, { kind: 'trying' }>
 
-export interface Comparison {
+export interface RolloutComparison {
   readonly changeId: Hex16
-  readonly symptom: Symptom
+  readonly symptom: ComparisonSymptom
   readonly beganAt: Ms
   readonly watchMs: number
   /** The replica that tries the earlier values, as it was at the beginning. */
-  readonly first: KnownUnit
+  readonly first: KnownReplica
   /** The other replicas that had the symptom then. */
   readonly others: ReadonlySet<string>
   readonly phase: Phase
 }
 
 /** `void` means that it has ended and shown nothing. */
-type Progress = Comparison | Outcome | 'void'
+type Progress = RolloutComparison | ComparisonOutcome | 'void'
 
-const isHeard = ({ presence, problem }: KnownUnit): boolean =>
+const isHeard = ({ presence, problem }: KnownReplica): boolean =>
   presence === 'reporting' && problem?.kind !== 'silent'
 
 /** Returns why a replica offers or makes an attempt. One that failed counts as down throughout. */
-export const symptomOf = (unit: KnownUnit): Symptom => (isDown(unit) ? 'failure' : 'requests')
+export const symptomOf = (replica: KnownReplica): ComparisonSymptom =>
+  isDown(replica) ? 'failure' : 'requests'
 
 /** Returns the replicas that would follow an order about this symptom. */
 export function offersAmong(
-  replicas: readonly KnownUnit[],
-  symptom: Symptom,
-): readonly KnownUnit[] {
-  return replicas.filter((unit) => {
-    const { kind } = unit.comparison ?? {}
-    return (kind === 'offer' || kind === 'ready') && isHeard(unit) && symptomOf(unit) === symptom
+  replicas: readonly KnownReplica[],
+  symptom: ComparisonSymptom,
+): readonly KnownReplica[] {
+  return replicas.filter((replica) => {
+    const { kind } = replica.comparison ?? {}
+    return (
+      (kind === 'offer' || kind === 'ready') && isHeard(replica) && symptomOf(replica) === symptom
+    )
   })
 }
 
@@ -110,33 +113,35 @@ export function offersAmong(
  * keeps the order, and if two have got one, both stand back.
  */
 export function chooseReplica(
-  replicas: readonly KnownUnit[],
-  symptom: Symptom,
-): KnownUnit | undefined {
-  const ready = replicas.filter((unit) => unit.comparison?.kind === 'ready' && isHeard(unit))
+  replicas: readonly KnownReplica[],
+  symptom: ComparisonSymptom,
+): KnownReplica | undefined {
+  const ready = replicas.filter(
+    (replica) => replica.comparison?.kind === 'ready' && isHeard(replica),
+  )
   if (ready.length > 1) return undefined
-  return offersAmong(ready.length > 0 ? ready : replicas, symptom).reduce<KnownUnit | undefined>(
-    (first, unit) => (first && compareCodeUnits(first.unit, unit.unit) < 0 ? first : unit),
+  return offersAmong(ready.length > 0 ? ready : replicas, symptom).reduce<KnownReplica | undefined>(
+    (first, replica) => (first && compareCodeUnits(first.unit, replica.unit) < 0 ? first : replica),
     undefined,
   )
 }
 
 /** True if the replica may be restarting for a comparison, or is about to. */
-export function isRestarting(unit: KnownUnit): boolean {
-  const { kind, health } = unit.comparison ?? {}
+export function isRestarting(replica: KnownReplica): boolean {
+  const { kind, health } = replica.comparison ?? {}
   const isStarting = kind === 'approved' && health === 'starting'
-  return (isStarting || kind === 'ready' || kind === 'returning') && isHeard(unit)
+  return (isStarting || kind === 'ready' || kind === 'returning') && isHeard(replica)
 }
 
 /** Returns the replica that reports this attempt. */
 export function findAttempt(
-  replicas: readonly KnownUnit[],
+  replicas: readonly KnownReplica[],
   kind: 'earlier' | 'approved',
   changeId: Hex16,
-): KnownUnit | undefined {
-  return replicas.find((unit) => {
-    const attempt = unit.comparison
-    return attempt?.kind === kind && attempt.changeId === changeId && isHeard(unit)
+): KnownReplica | undefined {
+  return replicas.find((replica) => {
+    const attempt = replica.comparison
+    return attempt?.kind === kind && attempt.changeId === changeId && isHeard(replica)
   })
 }
 
@@ -150,14 +155,14 @@ interface Beginning {
 }
 
 export function beginComparison(
-  first: KnownUnit,
-  replicas: readonly KnownUnit[],
+  first: KnownReplica,
+  replicas: readonly KnownReplica[],
   { changeId, until, raisedSince = 0, nowMs }: Beginning,
-): Comparison {
+): RolloutComparison {
   const symptom = symptomOf(first)
   const isFailure = symptom === 'failure'
   const unwell = isFailure ? replicas.filter(isDown) : offersAmong(replicas, symptom)
-  const harmedAt = (one: KnownUnit): Ms => (isFailure ? (one.problem?.since ?? 0) : raisedSince)
+  const harmedAt = (one: KnownReplica): Ms => (isFailure ? (one.problem?.since ?? 0) : raisedSince)
   const ranMs = maxOf([0, ...unwell.map((one) => harmedAt(one) - one.revisionSince)])
   // A single replica needs time for both attempts.
   const leftMs = (until - nowMs) / (replicas.length > 1 ? 1 : 2)
@@ -170,8 +175,8 @@ export function beginComparison(
 
 /** Takes in the latest reports of the replicas with the change. */
 export function advanceComparison(
-  before: Comparison,
-  replicas: readonly KnownUnit[],
+  before: RolloutComparison,
+  replicas: readonly KnownReplica[],
   nowMs: Ms,
 ): Progress {
   const { phase } = before
@@ -201,30 +206,34 @@ export function advanceComparison(
 }
 
 /** The first has dropped its attempt before it was healthy. */
-function explainEnd(was: KnownUnit, now: KnownUnit | undefined, triedMs: number): Outcome | 'void' {
+function explainEnd(
+  was: KnownReplica,
+  now: KnownReplica | undefined,
+  triedMs: number,
+): ComparisonOutcome | 'void' {
   if ((now?.revision ?? 0) > was.revision) return 'void'
   return now?.startedAt !== was.startedAt && triedMs < triedMsMin ? 'declined' : 'cleared'
 }
 
 /** If replicas get well with the change and without a restart, the cause lay elsewhere. */
 function haveOthersRecovered(
-  { others, beganAt, symptom }: Comparison,
-  replicas: readonly KnownUnit[],
+  { others, beganAt, symptom }: RolloutComparison,
+  replicas: readonly KnownReplica[],
 ): boolean {
   const untouched = replicas.filter(
     (one) => others.has(one.unit) && one.startedAt < beganAt && !one.comparison?.changeId,
   )
   // If they fail instead, a comparison of their requests must make room for one of the failure.
-  const hasLostSymptom = (one: KnownUnit): boolean =>
+  const hasLostSymptom = (one: KnownReplica): boolean =>
     symptom === 'failure' ? !isFailing(one) && !one.follows : isDown(one) || !one.comparison
   const recovered = untouched.filter((one) => isHeard(one) && hasLostSymptom(one))
   return 2 * recovered.length > Math.max(untouched.length, others.size - 1)
 }
 
 function noteRestarts(
-  { changeId, symptom }: Comparison,
+  { changeId, symptom }: RolloutComparison,
   phase: AfterRecovery,
-  replicas: readonly KnownUnit[],
+  replicas: readonly KnownReplica[],
   nowMs: Ms,
 ): AfterRecovery {
   const { well } = phase
@@ -249,7 +258,7 @@ function noteRestarts(
 }
 
 function weigh(
-  before: Comparison,
+  before: RolloutComparison,
   phase: AfterRecovery,
   nowMs: Ms,
   firstAttempt: 'running' | 'ended',
@@ -274,9 +283,9 @@ function weigh(
 
 /** Returns the replica that should restart with the approved values now. If no other fails, the first one does. */
 export function chooseSecond(
-  { first, phase, symptom, watchMs }: Comparison,
-  replicas: readonly KnownUnit[],
-): KnownUnit | undefined {
+  { first, phase, symptom, watchMs }: RolloutComparison,
+  replicas: readonly KnownReplica[],
+): KnownReplica | undefined {
   if (phase.kind !== 'recovered') return undefined
   const wellMs = phase.well.to - phase.well.from
   // If a dependency has just returned, the others need no restart.

@@ -12,11 +12,11 @@ import type { Ms } from '../../../core/approval/index.js'
 import { recoveredWithinMs, reportedWithinMs } from '../accidents.js'
 import type { ServiceRequests } from '../requests/types.js'
 import type { NextStep, VerdictKind } from '../types.js'
-import type { Outcome } from './comparison.js'
-import { unwellShareMax, type Row, type RowAfterRollback } from './table.js'
+import type { ComparisonOutcome } from './comparison.js'
+import { unwellShareMax, type VerdictTableRow, type RowAfterRollback } from './table.js'
 
 /** What is known besides the row. */
-export interface Context {
+export interface VerdictContext {
   readonly nowMs: Ms
   /** `proven` once a secret, a switch or an emergency has run well. People may know that the old values are worse. */
   readonly protection: 'none' | 'unproven' | 'proven'
@@ -26,7 +26,7 @@ export interface Context {
   /** When the whole service last seemed to fail for one reason. */
   readonly outageAt: Ms
   /** `offered` if a failing replica could make one, and none has been made. */
-  readonly comparison: Exclude<Outcome, 'declined'> | 'running' | 'offered' | 'none'
+  readonly comparison: Exclude<ComparisonOutcome, 'declined'> | 'running' | 'offered' | 'none'
   /** Where each replica has a key of its own, those of the other keys that are healthy with the change. */
   readonly healthyPeers: number
   /** The replicas of all services that are healthy with the change. */
@@ -35,14 +35,14 @@ export interface Context {
   readonly hasOtherSuspect: boolean
 }
 
-export function decideVerdict(row: Row, context: Context): VerdictKind {
+export function decideVerdict(row: VerdictTableRow, context: VerdictContext): VerdictKind {
   const kind = readRow(row, context)
   return context.comparison === 'running' && kind !== 'harmful' && kind !== 'unproven'
     ? 'comparing'
     : kind
 }
 
-function readRow(row: Row, context: Context): VerdictKind {
+function readRow(row: VerdictTableRow, context: VerdictContext): VerdictKind {
   const { comparison } = context
   const isHealthy = row.with.healthy > 0 && row.with.failing <= row.with.healthy * unwellShareMax
   const isOutage = row.without.failing > row.without.healthy
@@ -65,7 +65,10 @@ function readRow(row: Row, context: Context): VerdictKind {
   return comparison === 'offered' ? 'untested' : decideWithoutComparison(row, context)
 }
 
-function decideOnHarm(row: Row, { isOverLimit, protection, nowMs }: Context): VerdictKind {
+function decideOnHarm(
+  row: VerdictTableRow,
+  { isOverLimit, protection, nowMs }: VerdictContext,
+): VerdictKind {
   if (!isOverLimit) return 'few'
   if (row.harm === 'remaining') return 'unproven'
   const isAlone = row.with.healthy + row.without.healthy === 0
@@ -75,7 +78,7 @@ function decideOnHarm(row: Row, { isOverLimit, protection, nowMs }: Context): Ve
 }
 
 /** For replicas that cannot compare: the latest change is undone if most of them fail with it for a minute. */
-function decideWithoutComparison(row: Row, context: Context): VerdictKind {
+function decideWithoutComparison(row: VerdictTableRow, context: VerdictContext): VerdictKind {
   const { outageAt, healthyAnywhere, hasOtherSuspect } = context
   if (!row.hasRunWithout) return 'new'
   if (row.without.healthy > 0 && row.harmedAt <= outageAt && !row.hasCommonCause) {
@@ -94,7 +97,7 @@ const quietKinds: readonly VerdictKind[] = ['healthy', 'unrelated', 'few', 'comp
 export function readRequests(
   { finding, replicasWithout }: ServiceRequests,
   byReplicas: VerdictKind,
-  { protection, comparison }: Pick<Context, 'protection' | 'comparison'>,
+  { protection, comparison }: Pick<VerdictContext, 'protection' | 'comparison'>,
 ): VerdictKind | undefined {
   const isHarmed = finding === 'harmed'
   if (isDecisive(byReplicas) || !(isHarmed || quietKinds.includes(byReplicas))) return undefined

@@ -3,7 +3,7 @@ import type { Hex16 } from '../../../core/approval/index.js'
 import { shortId } from '../../../base/short-id.js'
 import { requestCountsText } from '../requests/explain.js'
 import type { RequestHarm, ServiceRequests } from '../requests/types.js'
-import type { Counts, RollbackObstacle, Verdict, VerdictKind, VerdictRow } from '../types.js'
+import type { Counts, RollbackObstacle, RolloutVerdict, VerdictKind, VerdictRow } from '../types.js'
 import { isBlaming } from './decide.js'
 
 const findings: Readonly<Record<VerdictKind, string>> = {
@@ -76,7 +76,7 @@ export function rollbackObstacleText(obstacle: RollbackObstacle): string {
 
 /** `isVisible` says whether the asker may see a change. */
 export function explainVerdict(
-  { rows, suspects, obstacle }: Verdict,
+  { rows, suspects, obstacle }: RolloutVerdict,
   isVisible: (changeId: Hex16) => boolean,
 ): readonly string[] {
   const lines = rows.map((row) => {
@@ -97,7 +97,7 @@ export function explainVerdict(
 function requestSentences(
   row: VerdictRow,
   { harm = 'errors' }: ServiceRequests,
-  obstacle: Verdict['obstacle'],
+  obstacle: RolloutVerdict['obstacle'],
 ): readonly string[] {
   const { kind, canCompare } = row
   const finding = [harms[harm], requestFindings[kind] ?? findings[kind]]
@@ -113,7 +113,7 @@ function requestSentences(
 
 function outlookOf(
   { kind, canCompare, with: { healthy } }: VerdictRow,
-  obstacle: Verdict['obstacle'],
+  obstacle: RolloutVerdict['obstacle'],
 ): readonly string[] {
   if (kind === 'comparing' && healthy > 0)
     return ['If a restart has helped so far, you can restart the other failing replicas meanwhile.']

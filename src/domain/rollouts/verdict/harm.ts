@@ -4,7 +4,7 @@ import type { Steps } from '../../../base/steps.js'
 import { firstHarmOf, isDown, isFailing, isLost } from '../accidents.js'
 import { suspectsOf, type History } from '../blame.js'
 import { isTakingTurn } from '../known-unit.js'
-import type { Standing } from '../standing.js'
+import type { ReplicaProgress } from '../standing.js'
 import { failsLate, hadRunWell, hasTakenIt, isHealthyWith, ranWithout } from './health.js'
 
 /** A failure this soon after a replica took the change is no coincidence. */
@@ -18,9 +18,9 @@ const atOnceMs = 500
 export type Harm = 'refused' | 'at once' | 'later' | 'remaining' | 'none'
 
 interface Suspicion {
-  readonly service: readonly Standing[]
+  readonly service: readonly ReplicaProgress[]
   /** The replicas whose problem came after the change. */
-  readonly suspected: readonly Standing[]
+  readonly suspected: readonly ReplicaProgress[]
   /** True if some replica runs without the change. */
   readonly hasControls: boolean
   readonly history: History
@@ -36,7 +36,7 @@ interface Facts extends Suspicion {
 
 interface Excuse {
   readonly why: string
-  readonly applies: (one: Standing, facts: Facts) => boolean
+  readonly applies: (one: ReplicaProgress, facts: Facts) => boolean
 }
 
 /** The failure of a replica shows no harm if one of these applies. */
@@ -92,11 +92,14 @@ export function* findHarm(suspicion: Suspicion): Steps<Harm> {
   return isAtOnce && !isProven ? 'at once' : 'later'
 }
 
-const isHealthyOrTaking = (one: Standing): boolean =>
+const isHealthyOrTaking = (one: ReplicaProgress): boolean =>
   isHealthyWith(one) || (isTakingTurn(one.unit) && !isFailing(one.unit))
 
 /** A replica that refuses the change is itself well without it. A newcomer's refusal of a proven change shows nothing. */
-function refuses({ at = 0, unit }: Standing, { hasControls, isProven, history }: Facts): boolean {
+function refuses(
+  { at = 0, unit }: ReplicaProgress,
+  { hasControls, isProven, history }: Facts,
+): boolean {
   const isNewcomer = history.revisionAt(unit.startedAt) >= at
   return !isDown(unit) && (hasControls || !isProven || !isNewcomer)
 }

@@ -13,25 +13,27 @@ import {
   troubleOf,
 } from '../accidents.js'
 import { provenMs } from '../services.js'
-import type { Standing } from '../standing.js'
-import type { KnownUnit } from '../types.js'
+import type { ReplicaProgress } from '../standing.js'
+import type { KnownReplica } from '../types.js'
 
 /** A restart or a failover of something that the replicas call is usually over by then. */
 const lastingMs = 60_000
 /** Two crashes may be two accidents. */
 const relapsesMin = 2
 
-export const isUnhealthy = (one: Standing): boolean => isFailing(one.unit) || keepsCrashing(one)
+export const isUnhealthy = (one: ReplicaProgress): boolean =>
+  isFailing(one.unit) || keepsCrashing(one)
 
-export function isRunning(one: Standing): boolean {
+export function isRunning(one: ReplicaProgress): boolean {
   const { presence, revision, isSettling } = one.unit
   return presence === 'reporting' && revision > 0 && !isSettling && !isUnhealthy(one)
 }
 
-export const isHealthyWith = (one: Standing): boolean => one.state === 'applied' && isRunning(one)
+export const isHealthyWith = (one: ReplicaProgress): boolean =>
+  one.state === 'applied' && isRunning(one)
 
 /** A replica with a leak looks well for minutes between its crashes. */
-export function keepsCrashing({ at = Infinity, unit }: Standing): boolean {
+export function keepsCrashing({ at = Infinity, unit }: ReplicaProgress): boolean {
   const { first, relapses = 0 } = unit.follows ?? {}
   return (
     relapses >= relapsesMin && (first?.revision ?? 0) >= at && first?.revision === unit.revision
@@ -39,21 +41,21 @@ export function keepsCrashing({ at = Infinity, unit }: Standing): boolean {
 }
 
 /** True if it had run the change well before it failed. */
-export const failsLate = ({ at = Infinity, unit }: Standing): boolean =>
+export const failsLate = ({ at = Infinity, unit }: ReplicaProgress): boolean =>
   hasRunWell(unit) && failedWithOf(unit) >= at
 
 /** True if its service was heard before the change. */
-export const ranWithout = ({ at = 0, unit }: Standing): boolean =>
+export const ranWithout = ({ at = 0, unit }: ReplicaProgress): boolean =>
   (troubleOf(unit)?.earliestRevision ?? 0) < at
 
 /** True if the replica had run other values before. One that dies of a change may never say that it got it. */
-export function hasTakenIt({ at = 0, unit }: Standing): boolean {
+export function hasTakenIt({ at = 0, unit }: ReplicaProgress): boolean {
   const revision = failedWithOf(unit)
   return troubleOf(unit)?.hasTakenChange === true || (revision > 0 && revision < at)
 }
 
 /** True if it had been running, and has failed with the change for a minute. */
-export function isLasting(one: Standing, nowMs: Ms): boolean {
+export function isLasting(one: ReplicaProgress, nowMs: Ms): boolean {
   const { unit } = one
   if (keepsCrashing(one)) return true
   if (isControl(one) || !isFailing(unit) || isLost(unit)) return false
@@ -66,7 +68,7 @@ export function isLasting(one: Standing, nowMs: Ms): boolean {
 }
 
 /** True if one of these replicas, also one that is gone, had run the change well by that time. */
-export function hadRunWell(replicas: readonly Standing[], atMs: Ms): boolean {
+export function hadRunWell(replicas: readonly ReplicaProgress[], atMs: Ms): boolean {
   const firstAt = minOf(replicas.map(({ at = Infinity }) => at))
   return replicas.some((one) => {
     const { at = Infinity, unit } = one
@@ -80,7 +82,7 @@ export function hadRunWell(replicas: readonly Standing[], atMs: Ms): boolean {
 }
 
 /** A node that has not listened for long knows only `wellRevision`. */
-function provenRevisionOf(unit: KnownUnit): number {
-  const { provenRevision = 0, wellRevision = 0 } = troubleOf(unit) ?? {}
+function provenRevisionOf(replica: KnownReplica): number {
+  const { provenRevision = 0, wellRevision = 0 } = troubleOf(replica) ?? {}
   return Math.max(provenRevision, wellRevision)
 }

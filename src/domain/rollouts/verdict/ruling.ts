@@ -2,29 +2,29 @@
 import type { Hex16 } from '../../../core/approval/index.js'
 import type { Steps } from '../../../base/steps.js'
 import { serviceNameOf } from '../known-unit.js'
-import type { Failure } from '../stage-evidence.js'
+import type { StageFailure } from '../stage-evidence.js'
 import { isReached } from '../standing.js'
-import type { Verdict, VerdictKind, VerdictRow } from '../types.js'
+import type { RolloutVerdict, VerdictKind, VerdictRow } from '../types.js'
 import { isOutweighed } from '../weight.js'
 import { decideNextSteps, isBlaming, isDecisive, verdictKinds } from './decide.js'
-import type { Finding } from './service-verdicts.js'
-import type { Sight, Survey } from './survey.js'
+import type { VerdictFinding } from './service-verdicts.js'
+import type { SurveySight, ReplicaSurvey } from './survey.js'
 
 /** Each replica may be a service of its own, and people need only the worst. */
 const rowsMax = 5
 
 /** A verdict, with what the detectors need in order to act on it. */
 export interface Ruling {
-  readonly verdict: Verdict
+  readonly verdict: RolloutVerdict
   /** Set if the detectors should ask for the rollback. */
-  readonly failure: Failure | null
+  readonly failure: StageFailure | null
   /** True if the stage must select no further replica of a service that has the change. */
   readonly isStageClosed: boolean
   /** The services, by `serviceOf`, on one of whose failing replicas the stage should try the change. */
   readonly inNeed: ReadonlySet<string>
 }
 
-export interface ServiceFinding extends Finding {
+export interface ServiceFinding extends VerdictFinding {
   /** The service, by `serviceOf`. */
   readonly key: string
   /** The changes that could be the cause of its trouble. */
@@ -41,8 +41,8 @@ const innocentKinds: readonly VerdictKind[] = [
 ]
 
 /** Returns the changes that could be the cause of a service's trouble: its own and then those of others, the newest first. */
-export function suspectsAmong(findings: readonly Finding[]): readonly Hex16[] {
-  const idOf = ({ survey }: Finding): Hex16 => survey.change.changeId
+export function suspectsAmong(findings: readonly VerdictFinding[]): readonly Hex16[] {
+  const idOf = ({ survey }: VerdictFinding): Hex16 => survey.change.changeId
   const decisive = findings.filter(({ kind }) => isDecisive(kind))
   if (decisive.length > 0) return decisive.map(idOf)
   // Each change is tested alone, which clears neither of two that are both harmful.
@@ -56,9 +56,9 @@ export function suspectsAmong(findings: readonly Finding[]): readonly Hex16[] {
 }
 
 export function* ruleOn(
-  survey: Survey,
+  survey: ReplicaSurvey,
   given: readonly ServiceFinding[],
-  sight: Sight,
+  sight: SurveySight,
 ): Steps<Ruling> {
   const { change, reporters, obstacle } = survey
   const failure = failureIn(
@@ -87,7 +87,13 @@ export function* ruleOn(
   }
 }
 
-function verdictRowOf({ kind, row, replicas: [one], canCompare, requests }: Finding): VerdictRow {
+function verdictRowOf({
+  kind,
+  row,
+  replicas: [one],
+  canCompare,
+  requests,
+}: VerdictFinding): VerdictRow {
   return {
     service: one === undefined ? '' : serviceNameOf(one.unit),
     kind,
@@ -98,7 +104,10 @@ function verdictRowOf({ kind, row, replicas: [one], canCompare, requests }: Find
   }
 }
 
-function failureIn({ failure }: Survey, blaming: readonly ServiceFinding[]): Failure | null {
+function failureIn(
+  { failure }: ReplicaSurvey,
+  blaming: readonly ServiceFinding[],
+): StageFailure | null {
   if (blaming.length === 0) return null
   const failed = blaming.flatMap(({ row, replicas, requests }) =>
     requests ? replicas.filter(isReached) : row.failed,

@@ -1,7 +1,7 @@
 /** The comparisons of one service: which change is tested next, what has come out, and what each replica is told. */
 import type { Hex16, Ms } from '../../../core/approval/index.js'
 import { maxOf } from '../../../base/lists.js'
-import type { KnownUnit, Turn } from '../types.js'
+import type { KnownReplica, Turn } from '../types.js'
 import {
   advanceComparison,
   beginComparison,
@@ -11,11 +11,11 @@ import {
   isRestarting,
   offersAmong,
   symptomOf,
-  type Comparison,
-  type Outcome,
-  type Symptom,
+  type RolloutComparison,
+  type ComparisonOutcome,
+  type ComparisonSymptom,
 } from './comparison.js'
-import type { Context } from './decide.js'
+import type { VerdictContext } from './decide.js'
 
 /** A second cause may have spoilt a comparison, so it is repeated after this time if the replicas still fail. */
 const repeatAfterMs = 120_000
@@ -26,29 +26,29 @@ const rollbackComesMs = 60_000
 /** A large service asks not much more often than a small one. */
 const askAgainMs = { min: 500, perReplica: 4, max: 5000 }
 
-const runOf = ({ unit, startedAt }: KnownUnit): string => `${startedAt} ${unit}`
+const runOf = ({ unit, startedAt }: KnownReplica): string => `${startedAt} ${unit}`
 
 export const noComparison: Turn = { state: 'stopped', askAgainMs: askAgainMs.max }
 
 /** A change that the service has. */
-export interface Candidate {
+export interface ComparisonCandidate {
   readonly changeId: Hex16
   /** When it can no longer be rolled back. */
   readonly until: Ms
   /** The replicas that it has reached. */
-  readonly replicas: readonly KnownUnit[]
+  readonly replicas: readonly KnownReplica[]
   /** Set if their requests surely do worse than before it. */
   readonly raisedSince: Ms | undefined
 }
 
 interface Result {
-  readonly outcome: Outcome
-  readonly symptom: Symptom
+  readonly outcome: ComparisonOutcome
+  readonly symptom: ComparisonSymptom
   readonly at: Ms
 }
 
 /** True while a replica still has earlier values. */
-function isAnyTrying(replicas: readonly KnownUnit[]): boolean {
+function isAnyTrying(replicas: readonly KnownReplica[]): boolean {
   return replicas.some(({ presence, problem, comparison }) => {
     const isUnderWay = comparison?.health === 'starting' || comparison?.health === 'healthy'
     const isFailing = presence !== 'left' && problem?.kind === 'failing'
@@ -57,19 +57,19 @@ function isAnyTrying(replicas: readonly KnownUnit[]): boolean {
 }
 
 /** A restart must not turn some errors into an outage. So another replica must serve, and no other may be restarting. */
-function maySpareOne(replicas: readonly KnownUnit[]): boolean {
-  const isBusy = ({ presence, turn, comparison }: KnownUnit): boolean =>
+function maySpareOne(replicas: readonly KnownReplica[]): boolean {
+  const isBusy = ({ presence, turn, comparison }: KnownReplica): boolean =>
     presence === 'reporting' &&
     (turn !== undefined || comparison?.changeId !== undefined || comparison?.kind === 'returning')
   return offersAmong(replicas, 'requests').length > 1 && !replicas.some(isBusy)
 }
 
 export class ServiceComparisons {
-  #running: Comparison | undefined
+  #running: RolloutComparison | undefined
   readonly #results = new Map<Hex16, Result>()
   /** For each change, the run that has last declined it. */
   readonly #declinedBy = new Map<Hex16, string>()
-  readonly #offeredAt: Record<Symptom, Ms> = { failure: -Infinity, requests: -Infinity }
+  readonly #offeredAt: Record<ComparisonSymptom, Ms> = { failure: -Infinity, requests: -Infinity }
   #order: { readonly unit: string; readonly turn: Turn } | undefined
   /** The replica whose attempt has shown nothing, until another comparison is ordered. */
   #voided: string | undefined
@@ -93,21 +93,22 @@ export class ServiceComparisons {
   }
 
   /** An offer shows that the replicas can compare, even while no change may be tested. */
-  noteOffers({ replicas }: Candidate): void {
+  noteOffers({ replicas }: ComparisonCandidate): void {
     const declined = new Set(this.#declinedBy.values())
     const able = replicas.filter(
-      (unit) => unit.comparison && !declined.has(runOf(unit)) && unit.problem?.kind !== 'silent',
+      (replica) =>
+        replica.comparison && !declined.has(runOf(replica)) && replica.problem?.kind !== 'silent',
     )
     const { length: raised } = offersAmong(able, 'requests')
-    for (const unit of able) {
-      const symptom = symptomOf(unit)
+    for (const replica of able) {
+      const symptom = symptomOf(replica)
       if (symptom === 'failure' || raised > 1)
-        this.#offeredAt[symptom] = Math.max(this.#offeredAt[symptom], unit.heardAt)
+        this.#offeredAt[symptom] = Math.max(this.#offeredAt[symptom], replica.heardAt)
     }
   }
 
   /** Follows the attempts in the reports. */
-  observe(candidates: readonly Candidate[], nowMs: Ms): void {
+  observe(candidates: readonly ComparisonCandidate[], nowMs: Ms): void {
     if (!candidates.some(({ changeId }) => changeId === this.#running?.changeId))
       this.#running = undefined
     this.#size = maxOf([0, ...candidates.map(({ replicas }) => replicas.length)])
@@ -116,7 +117,7 @@ export class ServiceComparisons {
     for (const candidate of candidates) this.#observeChange(candidate, nowMs)
   }
 
-  #observeChange(candidate: Candidate, nowMs: Ms): void {
+  #observeChange(candidate: ComparisonCandidate, nowMs: Ms): void {
     const { changeId, replicas } = candidate
     const first = findAttempt(this.#willing(changeId, replicas), 'earlier', changeId)
     // An attempt shows in the reports for a while after its outcome.
@@ -144,17 +145,17 @@ export class ServiceComparisons {
     this.#running = undefined
   }
 
-  #testedAt(changeId: Hex16, symptom: Symptom): Ms | undefined {
+  #testedAt(changeId: Hex16, symptom: ComparisonSymptom): Ms | undefined {
     const result = this.#results.get(changeId)
     return result?.symptom === symptom ? result.at : undefined
   }
 
-  #isSettled(changeId: Hex16, symptom: Symptom, nowMs: Ms): boolean {
+  #isSettled(changeId: Hex16, symptom: ComparisonSymptom, nowMs: Ms): boolean {
     const at = this.#testedAt(changeId, symptom)
     return at !== undefined && nowMs < at + repeatAfterMs
   }
 
-  #willing(changeId: Hex16, replicas: readonly KnownUnit[]): readonly KnownUnit[] {
+  #willing(changeId: Hex16, replicas: readonly KnownReplica[]): readonly KnownReplica[] {
     const declined = this.#declinedBy.get(changeId)
     return declined === undefined ? replicas : replicas.filter((one) => runOf(one) !== declined)
   }
@@ -165,7 +166,12 @@ export class ServiceComparisons {
   }
 
   /** A result from long before the present harm says nothing about it, and nor does one about the other symptom. */
-  stateOf(changeId: Hex16, symptom: Symptom, harmedAt: Ms, nowMs: Ms): Context['comparison'] {
+  stateOf(
+    changeId: Hex16,
+    symptom: ComparisonSymptom,
+    harmedAt: Ms,
+    nowMs: Ms,
+  ): VerdictContext['comparison'] {
     if (this.#running?.changeId === changeId && this.#running.symptom === symptom) return 'running'
     const results = [...this.#results].filter(
       ([, result]) => result.symptom === symptom && result.at + repeatAfterMs >= harmedAt,
@@ -178,8 +184,13 @@ export class ServiceComparisons {
   }
 
   /** Orders the next comparison. The changes that have waited longest for one go first, and of those the newest. */
-  orderOneOf(suspects: readonly Candidate[], symptom: Symptom, nowMs: Ms): void {
-    const testedAt = ({ changeId }: Candidate): Ms => this.#testedAt(changeId, symptom) ?? 0
+  orderOneOf(
+    suspects: readonly ComparisonCandidate[],
+    symptom: ComparisonSymptom,
+    nowMs: Ms,
+  ): void {
+    const testedAt = ({ changeId }: ComparisonCandidate): Ms =>
+      this.#testedAt(changeId, symptom) ?? 0
     const [next] = suspects.toReversed().sort((a, b) => testedAt(a) - testedAt(b))
     if (next === undefined || this.isRunning) return
     this.#wanted = next.changeId
@@ -193,26 +204,27 @@ export class ServiceComparisons {
   }
 
   /** `unit` is undefined if the replica's offer has not arrived yet. */
-  answerTo(unit: KnownUnit | undefined, nowMs: Ms): Turn {
-    if (unit !== undefined && this.#order?.unit === unit.unit) return this.#order.turn
+  answerTo(replica: KnownReplica | undefined, nowMs: Ms): Turn {
+    if (replica !== undefined && this.#order?.unit === replica.unit) return this.#order.turn
     const { min, perReplica, max } = askAgainMs
-    const { kind, changeId } = unit?.comparison ?? {}
-    if (unit === undefined || changeId === undefined) {
+    const { kind, changeId } = replica?.comparison ?? {}
+    if (replica === undefined || changeId === undefined) {
       if (!this.isExpected) return noComparison
       return { state: 'wait', askAgainMs: Math.min(max, min + perReplica * this.#size) }
     }
     const { outcome, at = 0 } = this.#results.get(changeId) ?? {}
     const isNeeded =
       this.#running?.changeId === changeId
-        ? kind === 'approved' || this.#running.first.unit === unit.unit
+        ? kind === 'approved' || this.#running.first.unit === replica.unit
         : outcome === 'confirmed' && nowMs < at + rollbackComesMs
     // To go back is a restart too.
-    const mustServe = kind === 'earlier' && symptomOf(unit) === 'requests' && this.#isAnyRestarting
+    const mustServe =
+      kind === 'earlier' && symptomOf(replica) === 'requests' && this.#isAnyRestarting
     return isNeeded || mustServe ? { state: 'wait', askAgainMs: min } : noComparison
   }
 
-  #tell(unit: KnownUnit | undefined, order: Pick<Turn, 'compared' | 'triesEarlier'>): void {
+  #tell(replica: KnownReplica | undefined, order: Pick<Turn, 'compared' | 'triesEarlier'>): void {
     const turn = { state: 'go', askAgainMs: askAgainMs.min, ...order } as const
-    this.#order = unit && { unit: unit.unit, turn }
+    this.#order = replica && { unit: replica.unit, turn }
   }
 }

@@ -5,26 +5,26 @@ import { provenMs } from '../services.js'
 import { isEvidence } from '../stage-evidence.js'
 import { isReached } from '../standing.js'
 import type { VerdictKind } from '../types.js'
-import type { Symptom } from './comparison.js'
+import type { ComparisonSymptom } from './comparison.js'
 import {
   decideAfterRollback,
   decideVerdict,
   isDecisive,
   readRequests,
-  type Context,
+  type VerdictContext,
 } from './decide.js'
-import { ServiceComparisons, type Candidate } from './service-comparisons.js'
-import type { ServiceSurvey, Sight, Survey } from './survey.js'
+import { ServiceComparisons, type ComparisonCandidate } from './service-comparisons.js'
+import type { ServiceSurvey, SurveySight, ReplicaSurvey } from './survey.js'
 import { hadRunWell } from './health.js'
-import { countAfterRollback, type Row } from './table.js'
+import { countAfterRollback, type VerdictTableRow } from './table.js'
 
 /** One change, as one service has it. */
-export interface Entry extends ServiceSurvey, Pick<Context, 'protection'> {
-  readonly survey: Survey
+export interface VerdictEntry extends ServiceSurvey, Pick<VerdictContext, 'protection'> {
+  readonly survey: ReplicaSurvey
 }
 
 /** Its `requests` are set only if the verdict rests on them. */
-export interface Finding extends Entry {
+export interface VerdictFinding extends VerdictEntry {
   readonly kind: VerdictKind
   /** True if the replicas can compare. If not, a failure that lasts is enough for a rollback. */
   readonly canCompare: boolean
@@ -47,9 +47,9 @@ export class ServiceVerdicts {
   readonly #past = new Map<Hex16, Past>()
 
   /** The entries are in the order of their activation. */
-  decide(entries: readonly Entry[], sight: Sight): readonly Finding[] {
+  decide(entries: readonly VerdictEntry[], sight: SurveySight): readonly VerdictFinding[] {
     const { nowMs } = sight
-    const testable: Candidate[] = []
+    const testable: ComparisonCandidate[] = []
     for (const entry of entries) {
       const candidate = candidateOf(entry)
       this.comparisons.noteOffers(candidate)
@@ -76,7 +76,7 @@ export class ServiceVerdicts {
     this.comparisons.keep(changeIds)
   }
 
-  #decideOne(entry: Entry, sight: Sight): Finding {
+  #decideOne(entry: VerdictEntry, sight: SurveySight): VerdictFinding {
     const { row, survey, replicas, requests } = entry
     const { changeId, reach } = survey.change
     const { nowMs } = sight
@@ -94,7 +94,7 @@ export class ServiceVerdicts {
     }
     const past = this.#past.get(changeId) ?? { outageAt: -Infinity, forwardSince: undefined }
     this.#past.set(changeId, past)
-    const stateOf = (symptom: Symptom, harmedAt: Ms): Context['comparison'] =>
+    const stateOf = (symptom: ComparisonSymptom, harmedAt: Ms): VerdictContext['comparison'] =>
       entry.protection === 'none' && mayHaveRunWithout(entry, sight)
         ? this.comparisons.stateOf(changeId, symptom, harmedAt, nowMs)
         : 'none'
@@ -123,7 +123,7 @@ export class ServiceVerdicts {
     return { ...entry, requests: undefined, kind: isEarly ? 'early' : kind, canCompare, selection }
   }
 
-  #needsTest(finding: Finding, sight: Sight): boolean {
+  #needsTest(finding: VerdictFinding, sight: SurveySight): boolean {
     const { kind, row, survey, replicas } = finding
     if (!isTestable(finding) || !mayHaveRunWithout(finding, sight)) return false
     // These replicas still serve, so an outcome holds for as long as the same harm lasts.
@@ -137,14 +137,17 @@ export class ServiceVerdicts {
   }
 }
 
-const isTestable = ({ survey, protection }: Entry): boolean =>
+const isTestable = ({ survey, protection }: VerdictEntry): boolean =>
   survey.obstacle === undefined && protection === 'none'
 
 /** A node that started after the change has not seen what came before it. */
-const mayHaveRunWithout = ({ row, isNewcomer, survey }: Entry, { listensSince }: Sight): boolean =>
+const mayHaveRunWithout = (
+  { row, isNewcomer, survey }: VerdictEntry,
+  { listensSince }: SurveySight,
+): boolean =>
   ((row.hasRunWithout || row.failed.length === 0) && !isNewcomer) || survey.change.at < listensSince
 
-function candidateOf({ survey, replicas, row, requests }: Entry): Candidate {
+function candidateOf({ survey, replicas, row, requests }: VerdictEntry): ComparisonCandidate {
   const { changeId, until = Infinity } = survey.change
   // A replica that failed before the change could show nothing, so those that have failed since make the attempts.
   const isTelling = row.isLatest ? isEvidence : isReached
@@ -157,13 +160,18 @@ function candidateOf({ survey, replicas, row, requests }: Entry): Candidate {
   }
 }
 
-function isOutage(kind: VerdictKind, row: Row): boolean {
+function isOutage(kind: VerdictKind, row: VerdictTableRow): boolean {
   if (kind === 'alike' || (row.hasCommonCause && row.isLatest)) return true
   const isUnexplained = [...openKinds, ...testedKinds, 'comparing'].includes(kind)
   return isUnexplained && row.isLatest && row.without.healthy === 0
 }
 
-function selectionAfter(kind: VerdictKind, row: Row, past: Past, nowMs: Ms): Finding['selection'] {
+function selectionAfter(
+  kind: VerdictKind,
+  row: VerdictTableRow,
+  past: Past,
+  nowMs: Ms,
+): VerdictFinding['selection'] {
   if (past.forwardSince !== undefined) {
     const isCertain =
       nowMs >= Math.max(past.forwardSince + provenMs, past.outageAt + recoveredWithinMs)

@@ -8,16 +8,22 @@ import type { History } from '../blame.js'
 import { reportedServiceOf, type OutsideCause } from '../outside-causes.js'
 import { roleOf, serviceOf } from '../known-unit.js'
 import type { Reach } from '../reach.js'
-import { countingReporters, type Documents } from '../reporters.js'
+import { countingReporters, type ReporterDocuments } from '../reporters.js'
 import type { FollowedChange, RequestWatch } from '../requests/request-watch.js'
 import type { ServiceRequests } from '../requests/types.js'
-import { allOf, failureOf, reportersOf, type Failure, type Reporters } from '../stage-evidence.js'
-import { standingsOf, type Standing } from '../standing.js'
-import type { KnownUnit, RollbackObstacle } from '../types.js'
-import type { Register } from '../weight.js'
-import type { Context } from './decide.js'
+import {
+  allOf,
+  failureOf,
+  reportersOf,
+  type StageFailure,
+  type Reporters,
+} from '../stage-evidence.js'
+import { progressOfReplicas, type ReplicaProgress } from '../standing.js'
+import type { KnownReplica, RollbackObstacle } from '../types.js'
+import type { WeightRegister } from '../weight.js'
+import type { VerdictContext } from './decide.js'
 import { isHealthyWith } from './health.js'
-import { countRow, isNewcomer, type Row } from './table.js'
+import { countRow, isNewcomer, type VerdictTableRow } from './table.js'
 
 export interface WatchedChange extends FollowedChange {
   /** True for an emergency or a switch. */
@@ -25,37 +31,37 @@ export interface WatchedChange extends FollowedChange {
 }
 
 /** What a node knows at one moment. */
-export interface Sight {
+export interface SurveySight {
   readonly nowMs: Ms
   readonly listensSince: Ms
-  readonly units: readonly KnownUnit[]
+  readonly units: readonly KnownReplica[]
   /** The replicas that have a problem, have been stopped more than once, or take part in a comparison. */
-  readonly troubled: readonly KnownUnit[]
+  readonly troubled: readonly KnownReplica[]
   readonly history: History
   readonly outsideCauses: ReadonlyMap<string, OutsideCause>
-  readonly reads: Documents & Register
+  readonly reads: ReporterDocuments & WeightRegister
   /** Returns why reports could not roll the change back now. */
   readonly obstacleOf: (changeId: Hex16) => RollbackObstacle | undefined
 }
 
 export interface ServiceSurvey extends Pick<
-  Context,
+  VerdictContext,
   'isNewcomer' | 'isOverLimit' | 'healthyPeers'
 > {
-  readonly replicas: readonly Standing[]
-  readonly row: Row
+  readonly replicas: readonly ReplicaProgress[]
+  readonly row: VerdictTableRow
   /** The other changes that went out just before the failure. */
   readonly suspects: readonly Hex16[]
   /** Set if its replicas with the change surely fail more requests than before, or are slower. */
   readonly requests: ServiceRequests | undefined
 }
 
-export interface Survey {
+export interface ReplicaSurvey {
   readonly change: WatchedChange
   readonly reporters: Reporters
-  readonly readers: readonly Standing[]
+  readonly readers: readonly ReplicaProgress[]
   /** The failures that exceed the rule's limit. */
-  readonly failure: Failure | null
+  readonly failure: StageFailure | null
   readonly healthyAnywhere: number
   /** True for a secret, a switch or an emergency. */
   readonly isSensitive: boolean
@@ -68,16 +74,20 @@ export function* surveyChange(
   change: WatchedChange,
   troubled: ReadonlySet<string>,
   alarms: RequestWatch['alarms'],
-  sight: Sight,
-): Steps<Survey> {
+  sight: SurveySight,
+): Steps<ReplicaSurvey> {
   const { reach, reports = { from: [], applied: appliedByDefault } } = change
   const { history, nowMs, outsideCauses } = sight
   const criteria = { delivery: reach.change.delivery, applied: reports.applied, history }
   const counts = countingReporters(sight.reads, reports)
-  const reporters = yield* reportersOf(yield* standingsOf(reach, sight.units), counts, criteria)
+  const reporters = yield* reportersOf(
+    yield* progressOfReplicas(reach, sight.units),
+    counts,
+    criteria,
+  )
   const readers = yield* filterInSteps(allOf(reporters), ({ state }) => state !== 'elsewhere')
   const failure = yield* failureOf(reporters, criteria)
-  const keyOf = ({ unit }: Standing): string => serviceOf(unit)
+  const keyOf = ({ unit }: ReplicaProgress): string => serviceOf(unit)
   const overLimit = yield* groupInSteps(failure?.failed ?? [], keyOf)
   const all = yield* groupInSteps(readers, keyOf)
   const running = yield* filterInSteps(all, ([, own]) =>
@@ -88,7 +98,7 @@ export function* surveyChange(
     (own) => own.length === 1 && own.every(isHealthyWith),
   )
   const peers = yield* groupInSteps(lone.flat(), ({ unit }) => roleOf(unit))
-  const peersOf = ([only, other]: readonly Standing[]): number => {
+  const peersOf = ([only, other]: readonly ReplicaProgress[]): number => {
     const role = only !== undefined && other === undefined ? roleOf(only.unit) : ''
     const { length } = peers.get(role) ?? []
     // Two that look alike may be different services, and a comparison can settle that.
@@ -124,7 +134,7 @@ export function* surveyChange(
   }
 }
 
-function* setsSecret({ change }: Reach, reads: Documents): Steps<boolean> {
+function* setsSecret({ change }: Reach, reads: ReporterDocuments): Steps<boolean> {
   for (const path of change.paths) {
     if ((yield* paced(() => reads.get(path, 'tree')))?.content.kind === 'sealed') return true
     yield 0

@@ -6,9 +6,9 @@ import { countsAgainst, type History } from '../blame.js'
 import { serviceOf } from '../known-unit.js'
 import { withPlaces } from '../places.js'
 import { lastStepOf, type Reach } from '../reach.js'
-import { standingsOf } from '../standing.js'
-import type { KnownUnit } from '../types.js'
-import type { Sight, WatchedChange } from './survey.js'
+import { progressOfReplicas } from '../standing.js'
+import type { KnownReplica } from '../types.js'
+import type { SurveySight, WatchedChange } from './survey.js'
 
 /** A change without a bake time is a suspect for as long as the usual one lasts. */
 const usualBakeMs = 15 * 60 * 1000
@@ -17,7 +17,7 @@ const wideShare = 1 / 3
 
 interface Trouble {
   /** The replicas of one service that are in trouble. */
-  readonly troubled: readonly KnownUnit[]
+  readonly troubled: readonly KnownReplica[]
   /** True if those are a good part of the service, or it is making a comparison. */
   readonly isWide: boolean
   /** The last step of any change that they read. */
@@ -27,9 +27,9 @@ interface Trouble {
 /** `services` has the replicas in trouble, by {@link serviceOf}. */
 export function* findSuspects(
   changes: readonly WatchedChange[],
-  services: ReadonlyMap<string, readonly KnownUnit[]>,
+  services: ReadonlyMap<string, readonly KnownReplica[]>,
   isComparing: (service: string) => boolean,
-  sight: Sight,
+  sight: SurveySight,
 ): Steps<ReadonlySet<WatchedChange>> {
   const suspects = new Set<WatchedChange>()
   if (services.size === 0) return suspects
@@ -38,7 +38,7 @@ export function* findSuspects(
     serviceOf,
   )
   for (const [key, troubled] of services) {
-    const read = changes.filter(({ reach }) => troubled.some((unit) => reach.isReadBy(unit)))
+    const read = changes.filter(({ reach }) => troubled.some((replica) => reach.isReadBy(replica)))
     const trouble = {
       troubled,
       isWide: troubled.length >= wideShare * (running.get(key)?.length ?? 0) || isComparing(key),
@@ -54,7 +54,7 @@ export function* findSuspects(
 function* isSuspect(
   { reach, at, until = at + usualBakeMs }: WatchedChange,
   { troubled, isWide, latest }: Trouble,
-  { nowMs, history }: Sight,
+  { nowMs, history }: SurveySight,
 ): Steps<boolean> {
   const isActive = reach.change.rolledBackAt === undefined
   if (lastStepOf(reach.change) === latest) return true
@@ -63,9 +63,13 @@ function* isSuspect(
   return isWide || (isActive && (yield* isBlamedBy(troubled, reach, history)))
 }
 
-function* isBlamedBy(units: readonly KnownUnit[], reach: Reach, history: History): Steps<boolean> {
+function* isBlamedBy(
+  replicas: readonly KnownReplica[],
+  reach: Reach,
+  history: History,
+): Steps<boolean> {
   const standings = yield* withPlaces(
-    yield* standingsOf(reach, units),
+    yield* progressOfReplicas(reach, replicas),
     reach.change.delivery,
     history,
   )

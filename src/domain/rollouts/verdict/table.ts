@@ -17,7 +17,7 @@ import {
 } from '../accidents.js'
 import { countsAgainst, type History } from '../blame.js'
 import { isAwaitingTurn, isTakingTurn } from '../known-unit.js'
-import type { Standing } from '../standing.js'
+import type { ReplicaProgress } from '../standing.js'
 import type { Counts } from '../types.js'
 import { findHarm, type Harm } from './harm.js'
 import {
@@ -32,11 +32,11 @@ import {
 /** In a large fleet, some replica is always failing. */
 export const unwellShareMax = 1 / 10
 
-export interface Row {
+export interface VerdictTableRow {
   readonly with: Counts
   readonly without: Counts
   /** The replicas with the change that fail or are silent. */
-  readonly failed: readonly Standing[]
+  readonly failed: readonly ReplicaProgress[]
   /** When the first of them did. */
   readonly harmedAt: Ms
   /** True if nothing else has reached one of them between the change and its failure. */
@@ -56,14 +56,17 @@ export interface Moment {
   readonly nowMs: Ms
 }
 
-export function* countRow(service: readonly Standing[], moment: Moment): Steps<Row> {
+export function* countRow(
+  service: readonly ReplicaProgress[],
+  moment: Moment,
+): Steps<VerdictTableRow> {
   const suspected = yield* filterInSteps(service, (one) => countsAgainst(one, moment.history))
   const blamed = new Set(suspected)
   const isAnyHealthy = service.some(isHealthyWith)
   // A failing replica that is just trying the change as its cure has not failed with it.
-  const isBeingCured = ({ hasOlderProblem, unit }: Standing): boolean =>
+  const isBeingCured = ({ hasOlderProblem, unit }: ReplicaProgress): boolean =>
     isAnyHealthy && hasOlderProblem === true && isTakingTurn(unit)
-  const hasIt = (one: Standing): boolean =>
+  const hasIt = (one: ReplicaProgress): boolean =>
     blamed.has(one) || (hasChange(one) && !isBeingCured(one))
   const replicas = currentReplicas(service)
   const having = yield* filterInSteps(replicas, hasIt)
@@ -90,26 +93,26 @@ export function* countRow(service: readonly Standing[], moment: Moment): Steps<R
   }
 }
 
-export interface RowAfterRollback extends Pick<Row, 'with' | 'without'> {
+export interface RowAfterRollback extends Pick<VerdictTableRow, 'with' | 'without'> {
   /** True if a replica fails with the old values that had not failed with the change. */
   readonly failsOnlyWithout: boolean
 }
 
 /** After a rollback, the replicas with the change are those that have not taken the rollback yet. */
 export function countAfterRollback(
-  service: readonly Standing[],
+  service: readonly ReplicaProgress[],
   rolledBackAt: number,
 ): RowAfterRollback {
-  const hasTried = ({ unit }: Standing): boolean =>
+  const hasTried = ({ unit }: ReplicaProgress): boolean =>
     triedRevisionsOf(unit).some((revision) => revision >= rolledBackAt)
-  const hasIt = (one: Standing): boolean =>
+  const hasIt = (one: ReplicaProgress): boolean =>
     one.unit.revision >= (one.at ?? Infinity) && one.unit.revision < rolledBackAt && !hasTried(one)
   const replicas = currentReplicas(service)
   // One that has failed with the change, and is new to the old values, shows nothing yet.
   const without = replicas.filter(
     (one) => !hasIt(one) && (one.at === undefined || !isUnhealthy(one) || hasTried(one)),
   )
-  const failsOnlyWithout = (one: Standing): boolean =>
+  const failsOnlyWithout = (one: ReplicaProgress): boolean =>
     one.at === undefined ? isUnhealthy(one) : (triedRevisionsOf(one.unit)[0] ?? 0) >= rolledBackAt
   return {
     with: count(replicas.filter(hasIt)),
@@ -119,7 +122,7 @@ export function countAfterRollback(
 }
 
 /** A replica that has come back under a new name counts as its failed run, until the new run has lasted. */
-function currentReplicas(service: readonly Standing[]): readonly Standing[] {
+function currentReplicas(service: readonly ReplicaProgress[]): readonly ReplicaProgress[] {
   const present = service.filter(({ unit }) => !unit.isReplaced)
   const unproven = present.filter(({ unit }) => unit.isSettling === true && !isFailing(unit))
   const replaced = service
@@ -129,13 +132,13 @@ function currentReplicas(service: readonly Standing[]): readonly Standing[] {
 }
 
 /** A replica that is starting is in none of the counts. */
-function count(replicas: readonly Standing[], isHealthy = isRunning): Counts {
+function count(replicas: readonly ReplicaProgress[], isHealthy = isRunning): Counts {
   const unhealthy = replicas.filter(isUnhealthy)
   const { length: silent } = unhealthy.filter((one) => isLost(one.unit) && !keepsCrashing(one))
   return { healthy: replicas.filter(isHealthy).length, failing: unhealthy.length - silent, silent }
 }
 
-function hasChange({ at, state, unit }: Standing): boolean {
+function hasChange({ at, state, unit }: ReplicaProgress): boolean {
   if (at === undefined || state === 'heir' || isAwaitingTurn(unit, at)) return false
   return unit.revision >= at || unit.revision === 0 || isTakingTurn(unit)
 }
@@ -145,10 +148,10 @@ function hasChange({ at, state, unit }: Standing): boolean {
  * of an older secret. A rollback would not help it, and would take values from the services that run.
  */
 export function* isNewcomer(
-  service: readonly Standing[],
+  service: readonly ReplicaProgress[],
   { isShared, history }: { readonly isShared: boolean; readonly history: History },
 ): Steps<boolean> {
-  const hasSeveralPrefixes = ({ unit }: Standing): boolean =>
+  const hasSeveralPrefixes = ({ unit }: ReplicaProgress): boolean =>
     unit.reads.filter((read) => read.endsWith('/')).length > 1
   if (!isShared && !service.every(hasSeveralPrefixes)) return false
   const older = yield* filterInSteps(service, ({ at = Infinity, unit }) => {

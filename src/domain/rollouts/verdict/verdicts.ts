@@ -9,14 +9,14 @@ import { eachInSteps, filterInSteps, groupInSteps } from '../../../base/lists-in
 import { maxOf } from '../../../base/lists.js'
 import type { Steps } from '../../../base/steps.js'
 import { serviceOf } from '../known-unit.js'
-import { unitForgottenAfterMs } from '../limits.js'
+import { replicaForgottenAfterMs } from '../limits.js'
 import { RequestWatch } from '../requests/request-watch.js'
-import type { KnownUnit, Turn, TurnQuestion } from '../types.js'
+import type { KnownReplica, Turn, TurnQuestion } from '../types.js'
 import { hadRunWell } from './health.js'
 import { ruleOn, suspectsAmong, type Ruling, type ServiceFinding } from './ruling.js'
 import { noComparison } from './service-comparisons.js'
-import { ServiceVerdicts, type Entry } from './service-verdicts.js'
-import { surveyChange, type Sight, type Survey, type WatchedChange } from './survey.js'
+import { ServiceVerdicts, type VerdictEntry } from './service-verdicts.js'
+import { surveyChange, type SurveySight, type ReplicaSurvey, type WatchedChange } from './survey.js'
 import { findSuspects } from './suspects.js'
 
 interface Service {
@@ -26,7 +26,7 @@ interface Service {
   troubledAt: Ms
 }
 
-const askerOf = ({ person, reads }: Pick<KnownUnit, 'person' | 'reads'>): string =>
+const askerOf = ({ person, reads }: Pick<KnownReplica, 'person' | 'reads'>): string =>
   `${person} ${reads.join(' ')}`
 
 export class Verdicts {
@@ -51,7 +51,7 @@ export class Verdicts {
   }
 
   /** `changes` are in the order of their activation. */
-  *update(changes: readonly WatchedChange[], sight: Sight): Steps<void> {
+  *update(changes: readonly WatchedChange[], sight: SurveySight): Steps<void> {
     yield* this.requests.observe(changes, sight)
     const entries = yield* this.#survey(changes, sight)
     const findings = yield* this.#decide(entries, sight)
@@ -64,11 +64,14 @@ export class Verdicts {
   }
 
   /** Returns the suspect changes of each service whose replicas or requests fail. */
-  *#survey(changes: readonly WatchedChange[], sight: Sight): Steps<ReadonlyMap<string, Entry[]>> {
+  *#survey(
+    changes: readonly WatchedChange[],
+    sight: SurveySight,
+  ): Steps<ReadonlyMap<string, VerdictEntry[]>> {
     const { alarms } = this.requests
     const troubled = yield* groupInSteps(sight.troubled, serviceOf)
-    const alarmed = yield* filterInSteps(alarms.size > 0 ? sight.units : [], (unit) =>
-      alarms.has(serviceOf(unit)),
+    const alarmed = yield* filterInSteps(alarms.size > 0 ? sight.units : [], (replica) =>
+      alarms.has(serviceOf(replica)),
     )
     const services = new Map([...(yield* groupInSteps(alarmed, serviceOf)), ...troubled])
     yield* this.#track(services, changes, sight.nowMs)
@@ -77,7 +80,7 @@ export class Verdicts {
       this.#services.get(key)?.verdicts.comparisons.isRunning === true
     const suspects = yield* findSuspects(changes, troubled, isComparing, sight)
     const alarming = new Set([...alarms.values()].flatMap((own) => [...own.keys()]))
-    const entries = new Map<string, Entry[]>([...services.keys()].map((key) => [key, []]))
+    const entries = new Map<string, VerdictEntry[]>([...services.keys()].map((key) => [key, []]))
     const keys = new Set(services.keys())
     for (const change of changes) {
       if (change.reach.change.isEnd === true) continue
@@ -91,8 +94,8 @@ export class Verdicts {
   }
 
   *#decide(
-    entries: ReadonlyMap<string, readonly Entry[]>,
-    sight: Sight,
+    entries: ReadonlyMap<string, readonly VerdictEntry[]>,
+    sight: SurveySight,
   ): Steps<readonly ServiceFinding[]> {
     const findings: ServiceFinding[] = []
     for (const [key, { verdicts }] of this.#services) {
@@ -105,29 +108,34 @@ export class Verdicts {
   }
 
   *#track(
-    troubled: ReadonlyMap<string, readonly KnownUnit[]>,
+    troubled: ReadonlyMap<string, readonly KnownReplica[]>,
     changes: readonly WatchedChange[],
     nowMs: Ms,
   ): Steps<void> {
-    yield* eachInSteps(troubled, ([key, [unit]]) => {
+    yield* eachInSteps(troubled, ([key, [replica]]) => {
       const known = this.#services.get(key)
       if (known !== undefined) known.troubledAt = nowMs
-      else if (unit !== undefined)
+      else if (replica !== undefined)
         this.#services.set(key, {
           verdicts: new ServiceVerdicts(),
-          asker: askerOf(unit),
+          asker: askerOf(replica),
           troubledAt: nowMs,
         })
     })
     const ids = new Set(changes.map(({ changeId }) => changeId))
     yield* eachInSteps(this.#services, ([key, { verdicts, troubledAt }]) => {
-      if (nowMs > troubledAt + unitForgottenAfterMs) this.#services.delete(key)
+      if (nowMs > troubledAt + replicaForgottenAfterMs) this.#services.delete(key)
       else verdicts.keep(ids)
     })
     for (const id of this.#proven) if (!ids.has(id)) this.#proven.delete(id)
   }
 
-  #protectionOf({ change, isSensitive, readers, services }: Survey): Entry['protection'] {
+  #protectionOf({
+    change,
+    isSensitive,
+    readers,
+    services,
+  }: ReplicaSurvey): VerdictEntry['protection'] {
     if (this.#proven.has(change.changeId)) return 'proven'
     if (!isSensitive) return 'none'
     const harms = Array.from(services.values(), ({ row }) => row.harmedAt).filter(Number.isFinite)

@@ -44,7 +44,7 @@ const notFinal = {
   rollback: 'not yet known to stay healthy',
 }
 
-/** All known units may have a change before its last stage, or before a node that has just started knows them all. */
+/** All known replicas may have a change before its last stage, or before a node that has just started knows them all. */
 function seemsComplete({ of, units, reached, applied, isComplete }: Adoption): boolean {
   return !isComplete && units > 0 && applied === (of === 'change' ? units : reached)
 }
@@ -110,12 +110,12 @@ export function nextStepTexts(adoption: Adoption | undefined): readonly string[]
   return (adoption?.nextSteps ?? []).map(escapeLine)
 }
 
-/** True for the hold that only counts the nodes which have passed a stage. The units' answer has the reason. */
-export function isExplainedByUnits({ details }: Refusal): boolean {
+/** True for the hold that only counts the nodes which have passed a stage. The replicas' answer has the reason. */
+export function isExplainedByReplicas({ details }: Refusal): boolean {
   return details?.['waitsFor'] === 'reports' && details['detectors'] === undefined
 }
 
-/** Returns false if no unit is known and no rule asks for reports, so that clusters without them read nothing of them. */
+/** Returns false if no replica is known and no rule asks for reports, so that clusters without them read nothing of them. */
 export function isWorthShowing(
   { units, states, waitsFor, nextSteps = [] }: Adoption,
   rules: ChangeView['rules'] = [],
@@ -125,8 +125,8 @@ export function isWorthShowing(
 }
 
 /**
- * `written`: every unit has it, but some programs may not have loaded their files. `failing`: a unit has a problem.
- * `under-way`: units are still to apply it. `unknown`: no unit reports.
+ * `written`: every replica has it, but some programs may not have loaded their files. `failing`: a replica has a problem.
+ * `under-way`: replicas are still to apply it. `unknown`: no replica reports.
  */
 export type Liveness = 'live' | 'written' | 'under-way' | 'failing' | 'unknown'
 

@@ -2,7 +2,7 @@
 import { counted } from '../../../base/wording.js'
 import {
   forecastErrorRate,
-  type Forecast,
+  type WatchForecast,
   type ForecastLimit,
   type ServiceForecast,
 } from '../index.js'
@@ -32,7 +32,11 @@ const limitTexts: Readonly<Record<ForecastLimit, string>> = {
 }
 
 /** Returns at most two lines. They begin with the service that is watched least. */
-export function forecastTexts({ forecast }: { readonly forecast?: Forecast }): readonly string[] {
+export function forecastTexts({
+  forecast,
+}: {
+  readonly forecast?: WatchForecast
+}): readonly string[] {
   if (forecast === undefined) return []
   const { services, servicesTotal, hasMetrics } = forecast
   const named = servicesTotal > services.length ? services.slice(0, -1) : services

@@ -1,7 +1,7 @@
 /** Says how far a change has come, and what watches it. */
 export {
   adoptionText,
-  isExplainedByUnits,
+  isExplainedByReplicas,
   isWorthShowing,
   livenessOf,
   nextStepTexts,
@@ -28,5 +28,5 @@ export {
   waiverNeedsText,
   waiverText,
   wordText,
-  type RolloutProgress,
+  type ShownProgress,
 } from './rollout-texts.js'

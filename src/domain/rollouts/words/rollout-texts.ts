@@ -12,14 +12,14 @@ import {
 } from '../../wording/index.js'
 import { lackingText } from '../../changes/index.js'
 
-export interface RolloutProgress extends RolloutSummary {
+export interface ShownProgress extends RolloutSummary {
   readonly until?: number
   /** True for a temporary change, whose rollout can end without a rollback. */
   readonly hasEnd?: boolean
 }
 
 /** Returns a phrase such as "has reached all replicas", to follow the name of the change. */
-export function rolloutPhrase(rollout: RolloutProgress, nowMs: number): Phrase {
+export function rolloutPhrase(rollout: ShownProgress, nowMs: number): Phrase {
   const { state, share } = rollout
   if (state === 'everywhere') return 'has reached all replicas'
   const some = share === 0 ? 'the replicas with its labels' : `${share} % of the replicas`
@@ -27,7 +27,7 @@ export function rolloutPhrase(rollout: RolloutProgress, nowMs: number): Phrase {
 }
 
 export function nextStagePhrase(
-  { state, stage, stages, until, hasEnd }: RolloutProgress,
+  { state, stage, stages, until, hasEnd }: ShownProgress,
   nowMs: number,
 ): Phrase {
   const what = stage + 1 < stages ? 'next stage' : 'ends'
@@ -57,7 +57,7 @@ export function stageText(stage: Stage): string {
   return `replicas with ${labels.join(' and ')}`
 }
 
-/** Says which units the nodes have selected so far. Undefined before the first selection, or once the rollout is over. */
+/** Says which replicas the nodes have selected so far. Undefined before the first selection, or once the rollout is over. */
 export function selectionText({ state, selections }: RolloutView): string | undefined {
   const { cutPpm, units } = selections?.at(-1) ?? {}
   if (cutPpm === undefined || state === 'everywhere' || state === 'ended') return undefined

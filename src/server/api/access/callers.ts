@@ -100,7 +100,7 @@ export class Callers {
     this.#take('reads', email)
   }
 
-  /** Like `reader`, for reports of units. They have a rate limit of their own, and must not use up that of reads. */
+  /** Like `reader`, for reports of replicas. They have a rate limit of their own, and must not use up that of reads. */
   identify(authorization: string | undefined, isRequired = false): ReaderIdentity {
     if (authorization === undefined) return everybody
     const claim = this.#claimIn(authorization)
@@ -183,7 +183,7 @@ export function activeOwnerOf(present: PresentState, keyId: string): string | un
 }
 
 /** Returns the document of an active key of an active person. Throws TOKEN_REFUSED, as for a token of that key. */
-export function activeKeyOf(documents: Documents, keyId: string): PersonKey {
+export function activeKeyOf(documents: CallerDocuments, keyId: string): PersonKey {
   const key = valueAt(documents, `/sys/keys/${keyId}`) as PersonKey | undefined
   const problem = notCounted(documents, { person: key?.person ?? 'the sender', keyId })
   if (problem !== null) throw refusedBecause(problem)
@@ -191,7 +191,7 @@ export function activeKeyOf(documents: Documents, keyId: string): PersonKey {
   return key
 }
 
-export function isTrialKeyAt(documents: Documents, { person, keyId }: Claim): boolean {
+export function isTrialKeyAt(documents: CallerDocuments, { person, keyId }: Claim): boolean {
   const key = valueAt(documents, `/sys/keys/${keyId}`) as PersonKey | undefined
   return isTrialKey(key, valueAt(documents, `/sys/people/${person}`) as Person | undefined)
 }
@@ -222,7 +222,7 @@ export function refusedBecause({ why, next }: NotCounted): CountersignError {
   return failure('TOKEN_REFUSED', `${why}.`, next)
 }
 
-export type Documents = Pick<PresentState, 'get' | 'list'>
+export type CallerDocuments = Pick<PresentState, 'get' | 'list'>
 
 export interface ReaderIdentity {
   /**
@@ -232,7 +232,7 @@ export interface ReaderIdentity {
   readonly person: Id | null
   /** The groups of a reader who has logged in on the page. */
   readonly login?: LoginReaders
-  /** Such a caller reads as its service, but is none of its units. */
+  /** Such a caller reads as its service, but is none of its replicas. */
   readonly hasTrialKey?: boolean
   /** Returns why a signer is treated as anonymous, or null. Each call checks the current state. */
   readonly notCounted: () => NotCounted | null
@@ -251,7 +251,7 @@ interface Claim {
 }
 
 /** Returns why the claim grants no access, or null if both the person and the key are active. */
-function notCounted(documents: Documents, { person, keyId }: Claim): NotCounted | null {
+function notCounted(documents: CallerDocuments, { person, keyId }: Claim): NotCounted | null {
   const key = valueAt(documents, `/sys/keys/${keyId}`) as PersonKey | undefined
   const owner = valueAt(documents, `/sys/people/${person}`) as Person | undefined
   const short = shortId(keyId)
@@ -277,7 +277,7 @@ function notCounted(documents: Documents, { person, keyId }: Claim): NotCounted 
 }
 
 /** A node reads its own state, so these keys need no token. Copies of them outlast the node, on its disk. */
-function notAReader(documents: Documents, { person, keyId }: Claim): NotCounted | null {
+function notAReader(documents: CallerDocuments, { person, keyId }: Claim): NotCounted | null {
   const key = valueAt(documents, `/sys/keys/${keyId}`) as PersonKey | undefined
   const owner = valueAt(documents, `/sys/people/${person}`) as Person | undefined
   if (key === undefined || !isKeyOfNode(key, owner?.node)) return null
@@ -287,7 +287,7 @@ function notAReader(documents: Documents, { person, keyId }: Claim): NotCounted 
   }
 }
 
-function valueAt(documents: Documents, path: string): unknown {
+function valueAt(documents: CallerDocuments, path: string): unknown {
   const content = documents.get(path, 'tree')?.content
   return content?.kind === 'value' ? content.value : undefined
 }

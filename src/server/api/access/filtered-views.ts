@@ -220,14 +220,14 @@ function isNear(paths: () => readonly Path[]): (path: Path) => boolean {
   return (path) => (folders ??= new Set(paths().map(folderOf))).has(folderOf(path))
 }
 
-/** Evidence has the titles of other suspects, and reasons of units, which may quote any value that they read. */
+/** Evidence has the titles of other suspects, and reasons of replicas, which may quote any value that they read. */
 function isEvidenceOpen({ detached: [part] }: DetectionView, filter: ReadFilter): boolean {
   const decoded = part === undefined ? null : decodeDetached(part)
   const evidence = decoded?.kind === 'ok' ? decoded.value : null
-  // Earlier builds did not say what the units read.
+  // Earlier builds did not say what the replicas read.
   const { ranking, stragglers, reads = ['/'] } = membersOf(evidence)
   const suspects = listOf(ranking).map((suspect) => textOf(membersOf(suspect)['changeId']))
-  const hasReasons = listOf(stragglers).some((unit) => membersOf(unit)['why'] !== undefined)
+  const hasReasons = listOf(stragglers).some((replica) => membersOf(replica)['why'] !== undefined)
   const quoted = hasReasons ? listOf(reads).map((prefix) => textOf(prefix)) : []
   return suspects.every(filter.seesChange) && quoted.every(filter.seesAllOf)
 }

@@ -17,7 +17,7 @@ export {
   nodeFor,
   servesLogToAll,
   publicReads,
-  type NodeReads,
+  type AccessReads,
   type ReaderPort,
 } from './read-access.js'
 export { requireSigned, weighMessage } from './signed-message.js'

@@ -35,7 +35,12 @@ import {
 } from '../../../domain/queries/index.js'
 import type { Command } from '../../../core/state-machine/index.js'
 import { readWhenDue, recentReceipt } from '../reading/index.js'
-import { refusedBecause, type Documents, type NotCounted, type ReaderIdentity } from './callers.js'
+import {
+  refusedBecause,
+  type CallerDocuments,
+  type NotCounted,
+  type ReaderIdentity,
+} from './callers.js'
 import {
   filteredChange,
   filteredEnd,
@@ -181,7 +186,7 @@ function seesReceipt(filter: ReadFilter, changeId: string, shown: readonly Shown
 }
 
 /** The read-only part of a node. Signed messages bypass it, because their signatures authorize them. */
-export interface NodeReads extends Omit<
+export interface AccessReads extends Omit<
   NodePort,
   'versions' | 'submit' | 'refuseClients' | 'removal' | 'onApplied' | 'onLatency'
 > {
@@ -193,7 +198,7 @@ export interface NodeReads extends Omit<
   seesAsSignerOf(command: Command): boolean
 }
 
-export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
+export function nodeFor(node: NodePort, reader: ReaderIdentity): AccessReads {
   const config = configFor(node, reader)
   const permissions = (): ReadPermissions => permissionsOf(node.present, reader)
   return {
@@ -567,6 +572,6 @@ function accessDenied(
       })
 }
 
-export function isActivePerson(documents: Documents, person: Id): boolean {
+export function isActivePerson(documents: CallerDocuments, person: Id): boolean {
   return documentIn('person', documents.get(`/sys/people/${person}`, 'tree'))?.status === 'active'
 }

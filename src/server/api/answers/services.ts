@@ -1,15 +1,15 @@
 import type { ServiceDetail, ServiceList, ServiceQuery } from '../../../domain/queries/index.js'
 import type { Adoption } from '../../../domain/rollouts/index.js'
-import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
-import type { NodeReads } from '../access/index.js'
+import type { ConfigReads, ReplicasPort } from '../../node/ports/index.js'
+import type { AccessReads } from '../access/index.js'
 import { readFewAtOnce } from '../reading/index.js'
 import { adoptionsOf, getService, listServices, type Fleet } from '../replicas/index.js'
 import type { Asked, AtRevision } from './asked.js'
 
 /** A node as one reader may see it, what it has heard of the replicas, and its clock. */
 interface ServiceSource {
-  readonly node: NodeReads
-  readonly units: UnitsPort
+  readonly node: AccessReads
+  readonly units: ReplicasPort
   readonly wallMs: () => number
 }
 
@@ -39,7 +39,7 @@ export async function answerService(
 
 /** `Config.Adoption` and `GET /changes/ID/adoption`. */
 export async function answerAdoptions(
-  { node, units }: { readonly node: NodeReads; readonly units: Fleet },
+  { node, units }: { readonly node: AccessReads; readonly units: Fleet },
   how: Asked,
   query: { readonly changeIds: readonly string[]; readonly paths: readonly string[] },
 ): Promise<AtRevision<{ readonly adoptions: readonly Adoption[] }>> {

@@ -1,7 +1,7 @@
 import type { Steps } from '../../../base/steps.js'
 import type { StandingView, TemporaryListed } from '../../../domain/queries/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
-import type { NodeReads } from '../access/index.js'
+import type { AccessReads } from '../access/index.js'
 import { listStanding, readInSlices } from '../reading/index.js'
 import type { Asked, AtRevision } from './asked.js'
 
@@ -12,7 +12,7 @@ interface RowEncoders<Bytes> {
 
 /** `Changes.ListStanding` and `GET /standing`. */
 export async function answerStanding<Bytes>(
-  { node, wallMs }: { readonly node: NodeReads; readonly wallMs: () => number },
+  { node, wallMs }: { readonly node: AccessReads; readonly wallMs: () => number },
   how: Asked,
   encode: RowEncoders<Bytes>,
 ): Promise<AtRevision<Record<'approvals' | 'temporary', readonly Bytes[]>>> {

@@ -6,7 +6,7 @@ import type { DiskUsage, MaintenanceView, StatusView } from '../../../domain/que
 import { Backups, type BackupsOptions } from './backups.js'
 import { Couriers } from './couriers.js'
 import type { Protection } from './protection.js'
-import { Warnings, type WarningFacts } from './warnings.js'
+import { LastingWarnings, type WarningFacts } from './warnings.js'
 
 interface MaintenanceOptions extends BackupsOptions {
   readonly isExample: boolean
@@ -26,7 +26,7 @@ export class Maintenance {
   readonly backups: Backups
   readonly couriers: Couriers
   readonly #options: MaintenanceOptions
-  readonly #warnings = new Warnings()
+  readonly #warnings = new LastingWarnings()
   readonly #answeredAtMs = new Map<string, number>()
   #timer: NodeJS.Timeout | undefined
 

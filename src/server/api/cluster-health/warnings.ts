@@ -20,7 +20,7 @@ const cosignedMsMax = 5 * minute
 const lagMax = 1000
 const warningsMax = 50
 
-export class Warnings {
+export class LastingWarnings {
   current: readonly NodeWarning[] = []
   #since = new Map<string, number>()
   readonly #counters = new Map<string, { readonly count: number; readonly roseAtMs: number }>()

@@ -17,7 +17,7 @@ import {
   type StreamedCall,
 } from '../../../wire/index.js'
 import { everybody, type ReaderIdentity } from '../access/index.js'
-import type { Caller } from '../reading/index.js'
+import type { AnsweredCaller } from '../reading/index.js'
 import {
   bidiStream,
   failStream,
@@ -84,7 +84,7 @@ class CallStream {
   #answers: StreamedAnswer[] = []
   #unanswered = 0
   #state: 'open' | 'finishing' | 'over' = 'open'
-  readonly #caller: Caller
+  readonly #caller: AnsweredCaller
 
   constructor(call: Stream, parts: CallStreamParts) {
     this.#call = call

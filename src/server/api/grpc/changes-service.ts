@@ -38,7 +38,7 @@ import {
   isNoise,
   requireSigned,
   weighMessage,
-  type NodeReads,
+  type AccessReads,
   type ReaderIdentity,
 } from '../access/index.js'
 import { answerStanding } from '../answers/index.js'
@@ -47,7 +47,7 @@ import {
   differenceOf,
   readInSlices,
   readPaced,
-  type Caller,
+  type AnsweredCaller,
 } from '../reading/index.js'
 import { warnedChange, warnedPreview, withServiceWarnings } from '../review-warnings/index.js'
 import { withCheck, type Fleet } from '../replicas/index.js'
@@ -73,7 +73,7 @@ const changeIdLength = 32
 export function changesService(
   context: ServiceContext & { readonly submitStreamWindow: number; readonly units: Fleet },
   node: NodePort,
-  reads: NodeReads,
+  reads: AccessReads,
   reader: ReaderIdentity,
 ): UntypedServiceImplementation {
   const methods = changesMethods
@@ -91,7 +91,7 @@ export function changesService(
 
   async function getChange(
     request: { readonly changeId: string; readonly asker: string },
-    how: { readonly consistency: Consistency; readonly caller: Caller },
+    how: { readonly consistency: Consistency; readonly caller: AnsweredCaller },
   ): Promise<{ readonly change: ChangeView; readonly revision: number }> {
     const id = fields.changeId(request.changeId)
     const asker = fields.optionalId(request.asker, 'asker')
@@ -240,9 +240,9 @@ export function changesService(
 
 /** Returns undefined unless exactly one change has such an id. A whole id is not looked for, because that is a search. */
 async function onlyIdWith(
-  reads: NodeReads,
+  reads: AccessReads,
   idPrefix: string,
-  caller: Caller,
+  caller: AnsweredCaller,
 ): Promise<string | undefined> {
   if (idPrefix.length === changeIdLength) return idPrefix
   const { value: found } = await readInSlices(

@@ -1,21 +1,21 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../../base/errors.js'
-import type { NodeReads } from '../access/index.js'
+import type { AccessReads } from '../access/index.js'
 import { clusterMethods } from '../../../wire/index.js'
 import type { Maintenance } from '../cluster-health/index.js'
-import { reportStatus, type Watching } from '../reading/index.js'
+import { reportStatus, type StatusSources } from '../reading/index.js'
 import type { Fleet } from '../replicas/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
 
 export function clusterService(
   context: ServiceContext &
-    Watching & {
+    StatusSources & {
       readonly tickMs: number
       readonly units: Fleet
       readonly maintenance: Maintenance | undefined
     },
-  node: NodeReads,
+  node: AccessReads,
 ): UntypedServiceImplementation {
   return {
     status: unary(context, clusterMethods.status, async ({ silentLeader }) => {

@@ -27,7 +27,7 @@ const handshakeMs = 1000
 /** A client that is told to leave has this long to close its connection before we close it. */
 const leaveMs = 250
 
-export interface Listener {
+export interface GrpcListener {
   /** The bound address, as host:port. */
   readonly address: string
   readonly connections: () => number
@@ -51,7 +51,7 @@ export async function listen(options: {
   readonly limits: Pick<ApiLimits, 'connectionsMax' | 'firstCallMs' | 'tunnelsMax'>
   readonly tunnel?: TunnelEnds | undefined
   readonly logger: Logger
-}): Promise<Listener> {
+}): Promise<GrpcListener> {
   const { server, logger, tunnel } = options
   const { connectionsMax, firstCallMs } = options.limits
   const { host, port } = splitAddress(options.address)

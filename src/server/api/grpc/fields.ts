@@ -10,8 +10,8 @@ import {
   type Label,
   type Reader,
 } from '../../../core/approval/index.js'
-import { covers, withoutCovered, type Range } from '../../../base/prefixes.js'
-import type { Consistency, ReceiptLevel } from '../../node/ports/index.js'
+import { covers, withoutCovered, type PathRange } from '../../../base/prefixes.js'
+import type { Consistency, ServedReceiptLevel } from '../../node/ports/index.js'
 import type { Viewer } from '../../../domain/queries/index.js'
 import { listLimitMax, listStatesMax } from './limits.js'
 
@@ -33,7 +33,7 @@ export function prefix(text: string): string {
 }
 
 /** Returns `within` sorted and without overlaps, so that equal ranges share their prepared answers. */
-export function range(asked: Range): Range {
+export function range(asked: PathRange): PathRange {
   const [whole, { within = [] }] = [prefix(asked.prefix), asked]
   if (within.length === 0) return { prefix: whole }
   const isInside = (one: string): boolean => one.endsWith('/') && covers(whole, prefix(one))
@@ -66,7 +66,7 @@ export function id(text: string, field: string): string {
   throw invalid(field, 'is not an id: a to z, 0 to 9 and "-", at most 63 characters')
 }
 
-/** Returns undefined for an unnamed reader. Without a unit (process or host), the service is one unit. */
+/** Returns undefined for an unnamed reader. Without a replica (process or host), the service is one replica. */
 export function reader(given: Reader | undefined, service?: string): Reader | undefined {
   if (given === undefined) return service === undefined ? undefined : { unit: service }
   const { unit, labels = [] } = given
@@ -98,14 +98,16 @@ export function states(words: readonly string[]): readonly ChangeState[] {
 }
 
 /** The default is `certified`. */
-export function receiptLevel(text: string): ReceiptLevel {
+export function receiptLevel(text: string): ServedReceiptLevel {
   if (text === '') return 'certified'
   if (text === 'promised' || text === 'certified' || text === 'witnessed') return text
   throw invalid('level', 'is not promised, certified or witnessed')
 }
 
 /** `promised` (one node's unconfirmed statement) is not allowed, because it would prove nothing in a watch. */
-export function watchReceipts(text: string | undefined): Exclude<ReceiptLevel, 'promised'> | null {
+export function watchReceipts(
+  text: string | undefined,
+): Exclude<ServedReceiptLevel, 'promised'> | null {
   if (text === undefined) return null
   if (text === 'certified' || text === 'witnessed') return text
   throw invalid('receipts', 'is not certified or witnessed')

@@ -23,13 +23,13 @@ import {
   type Method,
 } from '../../../wire/index.js'
 import { isNoise, RateLimit, type Callers, type ReaderIdentity } from '../access/index.js'
-import type { Caller } from '../reading/index.js'
+import type { AnsweredCaller } from '../reading/index.js'
 import type { Sightings } from '../replicas/index.js'
 import type { ApiLimits } from './limits.js'
 import { toGrpcStatus } from './to-grpc-status.js'
 
 export interface ServiceContext {
-  readonly gate: Gate
+  readonly gate: CallGate
   readonly callers: Callers
   readonly logger: Logger
   /** The wall time that this node uses for its checks. */
@@ -71,7 +71,7 @@ interface UnaryCall {
   readonly peer: string
   readonly request: Uint8Array
   readonly arrival: IncomingRequest
-  readonly caller: Caller
+  readonly caller: AnsweredCaller
 }
 
 /** grpc-js calls the function itself. A stream of calls uses `answer`. */
@@ -86,7 +86,7 @@ export function unary<Request, Response>(
   context: ServiceContext,
   method: Method<Request, Response>,
   /** May return a response that is already encoded. */
-  run: (request: Request, caller: Caller) => Promise<Response | Uint8Array>,
+  run: (request: Request, caller: AnsweredCaller) => Promise<Response | Uint8Array>,
   /** Extracts the envelope, if the request is a signed message. */
   envelopeOf?: (request: Request) => Envelope,
 ): UnaryHandler {
@@ -117,7 +117,7 @@ export function unary<Request, Response>(
     const arrival = new IncomingRequest(() => call.metadata.get(traceparentHeader)[0])
     const peer = call.getPeer()
     // grpc-js reports every finished call as cancelled, even after a successful response.
-    const caller: Caller = {
+    const caller: AnsweredCaller = {
       peer,
       isOver: () => call.cancelled,
       whenOver: (then) => (call.cancelled ? then() : void call.once('cancelled', then)),
@@ -211,7 +211,7 @@ function asIs(bytes: Buffer): Buffer {
  * Admission control for all calls of a server. It refuses a call if the node is stopping, if too many calls are in
  * flight, or if the caller has sent too much noise (see access/noise.ts).
  */
-export class Gate {
+export class CallGate {
   readonly #callsInFlightMax: number
   readonly #noisePerConnection: RateLimit
   readonly #noisePerAddress: RateLimit

@@ -2,7 +2,7 @@ import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../../base/errors.js'
 import { parseRequest } from '../../../base/parse-request.js'
 import { invitationsMethods as methods } from '../../../wire/index.js'
-import type { NodeReads } from '../access/index.js'
+import type { AccessReads } from '../access/index.js'
 import { requestTextMax, type JoinRequests, type Mailbox } from '../invitations/index.js'
 import { unary, type ServiceContext } from './handlers.js'
 
@@ -23,7 +23,7 @@ export interface InvitationsPort {
 export function invitationsService(
   context: ServiceContext,
   { mailbox, requests: all = mailbox, files, addresses }: InvitationsPort,
-  node: Pick<NodeReads, 'refuseOutsider'>,
+  node: Pick<AccessReads, 'refuseOutsider'>,
 ): UntypedServiceImplementation {
   return {
     getFiles: unary(context, methods.getFiles, ({ onlyAddresses }) =>

@@ -1,10 +1,10 @@
 /** Encodes a page of `Config.List`, once for all callers who would get the same bytes. */
-import { prefixesIn, type Range } from '../../../base/prefixes.js'
+import { prefixesIn, type PathRange } from '../../../base/prefixes.js'
 import type { Steps } from '../../../base/steps.js'
 import type { AnswerVersions, EntryReads } from '../../node/ports/index.js'
 import type { Viewer } from '../../../domain/queries/index.js'
 import { configMethods } from '../../../wire/index.js'
-import { entriesPage, Prepared } from '../reading/index.js'
+import { entriesPage, PreparedAnswer } from '../reading/index.js'
 import { joined } from './handlers.js'
 
 /** Prepared lists of values, in a node or an edge. Exceeded: the least used are dropped. See docs/reference/limits.md#large-answers. Unlisted. */
@@ -14,7 +14,7 @@ const preparedPagesBytesMax = 16 * 1024 * 1024
 const longPageMax = { count: 16_384, ms: 200 }
 const bytesPerChangeId = 64
 
-interface PageQuery extends Range {
+interface PageQuery extends PathRange {
   readonly after?: string
   readonly limit: number
   /** If true, `limit` is only the least that the page has. */
@@ -32,7 +32,7 @@ interface ListPage {
   readonly isOutOfTime: boolean
 }
 
-const pages = new Prepared<ListPage>(preparedPagesBytesMax)
+const pages = new PreparedAnswer<ListPage>(preparedPagesBytesMax)
 
 /** Call it when the request arrives. `versions` and the reads must be those of the same reader. */
 export function listPage(

@@ -8,17 +8,17 @@ import {
 } from '../../../core/audit/receipt/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { timeSlices } from '../../../base/time-slices.js'
-import type { ReceiptLevel } from '../../node/ports/index.js'
+import type { ServedReceiptLevel } from '../../node/ports/index.js'
 import { shownByReceipt, type Shown } from '../../../domain/queries/index.js'
 import { auditMethods } from '../../../wire/index.js'
 import type { ReaderPort } from '../access/index.js'
-import { Prepared } from '../reading/index.js'
+import { PreparedAnswer } from '../reading/index.js'
 import * as fields from './fields.js'
 import type { ServiceContext } from './handlers.js'
 
 interface WantedReceipts {
   readonly changeIds: readonly string[]
-  readonly level: ReceiptLevel
+  readonly level: ServedReceiptLevel
   readonly lineage: boolean
   readonly local: boolean
   /** A compressed set has a fifth of the bytes to copy, encrypt and collect for each reader. */
@@ -56,7 +56,7 @@ interface PackedSet {
 /** Prepared sets of receipts, in a node or an edge. Exceeded: the least used are dropped. See docs/reference/limits.md#large-answers. Unlisted. */
 const preparedSetsBytesMax = 32 * 1024 * 1024
 
-const sets = new Prepared<PackedSet>(preparedSetsBytesMax)
+const sets = new PreparedAnswer<PackedSet>(preparedSetsBytesMax)
 
 /** Returns the fields of the answer, which are absent if there is no receipt for it. */
 export async function receiptSet(

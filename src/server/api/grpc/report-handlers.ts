@@ -1,10 +1,10 @@
-/** The methods of `Config` about what units have applied. */
+/** The methods of `Config` about what replicas have applied. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { limits } from '../../../core/approval/index.js'
 import { isLoopback } from '../../../base/address.js'
 import { CountersignError } from '../../../base/errors.js'
 import { configMethods } from '../../../wire/index.js'
-import type { NodeReads, ReaderIdentity } from '../access/index.js'
+import type { AccessReads, ReaderIdentity } from '../access/index.js'
 import { answerAdoptions } from '../answers/index.js'
 import type { Fleet, ReportIntake } from '../replicas/index.js'
 import * as fields from './fields.js'
@@ -15,9 +15,9 @@ export interface ReportContext extends ServiceContext {
   readonly reports: ReportIntake | undefined
 }
 
-/** A node as one reader may see it, and its units. */
+/** A node as one reader may see it, and its replicas. */
 export interface AdoptionSource {
-  readonly node: NodeReads
+  readonly node: AccessReads
   readonly units: Fleet
 }
 

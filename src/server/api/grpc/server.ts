@@ -18,7 +18,7 @@ import type {
   ConfigPort,
   NodePort,
   ResponsePort,
-  SignalsPort,
+  MetricsPort,
   Tracing,
 } from '../../node/ports/index.js'
 import {
@@ -32,12 +32,12 @@ import {
   servicesMethods,
   isIdentityRequired,
   readerHeader,
-  signalsMethods,
+  metricsMethods,
   trialsMethods,
   writeNotCounted,
 } from '../../../wire/index.js'
 import type { Maintenance } from '../cluster-health/index.js'
-import { noUnits, type NodeReports, type ReportIntake } from '../replicas/index.js'
+import { noReplicas, type NodeReports, type ReportIntake } from '../replicas/index.js'
 import { auditService } from './audit-service.js'
 import { CallStreams } from './call-streams.js'
 import { changesService } from './changes-service.js'
@@ -46,7 +46,7 @@ import { configService } from './config-service.js'
 import {
   definitionOf,
   failStream,
-  Gate,
+  CallGate,
   silentLogger,
   type AnyMethod,
   type Logger,
@@ -54,30 +54,30 @@ import {
   type ServiceFor,
 } from './handlers.js'
 import { defaultLimits, receiveBytesMax, type ApiLimits } from './limits.js'
-import { listen, splitAddress, UnfinishedRequests, type Listener } from './connections.js'
+import { listen, splitAddress, UnfinishedRequests, type GrpcListener } from './connections.js'
 import { incidentsService } from './incidents-service.js'
 import { invitationsService, type InvitationsPort } from './invitations-service.js'
 import { refuseCall } from './refuse-call.js'
 import { reportHandlers, type AdoptionSource } from './report-handlers.js'
 import { servicesService } from './services-service.js'
-import { signalsService } from './signals-service.js'
+import { metricsService } from './signals-service.js'
 import { addHealth, addReflection } from './standard-services.js'
 import { noteRefusedWatch } from './observe-readers.js'
 import { toGrpcStatus } from './to-grpc-status.js'
 import { trialsService } from './trials-service.js'
 import type { TunnelEnds } from './tunnels.js'
-import { Watches, type Members, type WhyStale } from './watches.js'
+import { Watches, type WatchMembers, type WhyStale } from './watches.js'
 
 export interface ApiOptions extends PortOptions {
   readonly node: NodePort
   /** If absent, the `Signals` service is not offered. */
-  readonly signals?: SignalsPort
+  readonly signals?: MetricsPort
   readonly response?: ResponsePort
   /** If absent, reports of backups are refused. */
   readonly maintenance?: Maintenance
   /** If absent, the `Invitations` service is not offered. */
   readonly invitations?: InvitationsPort
-  /** If absent, the node knows no units. */
+  /** If absent, the node knows no replicas. */
   readonly units?: NodeReports
   /** The wall time that the node uses for its checks. The default is the system clock. */
   readonly wallMs?: () => number
@@ -101,8 +101,8 @@ export interface PortOptions extends Pick<ServiceContext, 'sightings'> {
   /** Is asked for each watch. The default asks for the whole status. */
   readonly isReady?: () => boolean
   /** An edge knows no members. */
-  readonly members?: Members
-  /** If absent, reports of units are refused. */
+  readonly members?: WatchMembers
+  /** If absent, reports of replicas are refused. */
   readonly reports?: ReportIntake | undefined
 }
 
@@ -136,7 +136,7 @@ export function startApi(options: ApiOptions): Promise<Api> {
   const { node, signals, response, maintenance, tickMs = 10 } = options
   const refuse: ServeOptions['refuse'] = (method, request) => refuseCall(node, method, request)
   const isLeader = (): boolean => node.status().raft.role === 'leader'
-  const units = options.units ?? noUnits
+  const units = options.units ?? noReplicas
   const { trials, simulations } = units
   const adoptionFor = (reader: ReaderIdentity): AdoptionSource => ({
     node: nodeFor(node, reader),
@@ -185,8 +185,8 @@ export function startApi(options: ApiOptions): Promise<Api> {
       )
     }
     if (signals !== undefined) {
-      addService(signalsMethods, (reader) =>
-        signalsService(context, nodeFor(node, reader), signals, response),
+      addService(metricsMethods, (reader) =>
+        metricsService(context, nodeFor(node, reader), signals, response),
       )
     }
   })
@@ -221,7 +221,7 @@ async function serve(
       `${options.listen} is not a loopback address, so it needs TLS. Configure a certificate.`,
     )
   }
-  let listener: Listener | null = null
+  let listener: GrpcListener | null = null
   const unfinished = new UnfinishedRequests({
     limits,
     began: (peer) => listener?.used(peer),
@@ -234,7 +234,7 @@ async function serve(
     ...serverOptions(limits),
     interceptors: [unfinished.interceptor],
   })
-  const gate = new Gate(limits, undefined, (peer) => listener?.isTunnel(peer) === true)
+  const gate = new CallGate(limits, undefined, (peer) => listener?.isTunnel(peer) === true)
   const cut = (peer: string): void => listener?.cut(peer)
   const { isReady = () => source.status().ready } = options
   const watches = new Watches({

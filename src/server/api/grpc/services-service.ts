@@ -1,7 +1,7 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
-import type { UnitsPort } from '../../node/ports/index.js'
+import type { ReplicasPort } from '../../node/ports/index.js'
 import { servicesMethods } from '../../../wire/index.js'
-import type { NodeReads } from '../access/index.js'
+import type { AccessReads } from '../access/index.js'
 import { answerService, answerServices } from '../answers/index.js'
 import * as fields from './fields.js'
 import { joined, unary, type ServiceContext } from './handlers.js'
@@ -9,8 +9,8 @@ import { joined, unary, type ServiceContext } from './handlers.js'
 const emptyList = { environments: [], services: [], total: 0, revision: 0 }
 
 export function servicesService(
-  context: ServiceContext & { readonly units: UnitsPort },
-  node: NodeReads,
+  context: ServiceContext & { readonly units: ReplicasPort },
+  node: AccessReads,
 ): UntypedServiceImplementation {
   const source = { node, units: context.units, wallMs: context.wallMs }
   const { encode } = servicesMethods.list.response

@@ -1,22 +1,22 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../../base/errors.js'
-import type { ResponsePort, SignalsPort } from '../../node/ports/index.js'
-import type { NodeReads } from '../access/index.js'
-import { signalsMethods } from '../../../wire/index.js'
+import type { ResponsePort, MetricsPort } from '../../node/ports/index.js'
+import type { AccessReads } from '../access/index.js'
+import { metricsMethods } from '../../../wire/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
 
-export function signalsService(
+export function metricsService(
   context: ServiceContext,
-  node: Pick<NodeReads, 'status' | 'refuseOutsider'>,
-  signals: SignalsPort,
+  node: Pick<AccessReads, 'status' | 'refuseOutsider'>,
+  metrics: MetricsPort,
   response: ResponsePort | undefined,
 ): UntypedServiceImplementation {
   const { gate } = context
   return {
-    list: unary(context, signalsMethods.list, ({ name, samples }) => {
+    list: unary(context, metricsMethods.list, ({ name, samples }) => {
       node.refuseOutsider()
-      const matching = signals.list().filter((one) => name === '' || one.name === name)
+      const matching = metrics.list().filter((one) => name === '' || one.name === name)
       if (name !== '' && matching.length === 0) {
         throw new CountersignError('UNKNOWN_SIGNAL', `There is no metric ${name}.`)
       }
@@ -34,7 +34,7 @@ export function signalsService(
           sources: one.sources.map((source) => ({
             ...source,
             units: source.units ?? 0,
-            samples: signals
+            samples: metrics
               .samplesOf(one.name, source.id, 0, Number.MAX_SAFE_INTEGER)
               .slice(-count),
           })),
@@ -42,10 +42,10 @@ export function signalsService(
         })),
       })
     }),
-    post: unary(context, signalsMethods.post, async (envelope) => {
+    post: unary(context, metricsMethods.post, async (envelope) => {
       gate.admitSigner(envelope.keyId)
       try {
-        return await signals.post(envelope)
+        return await metrics.post(envelope)
       } catch (thrown) {
         gate.signedRefusal(envelope.keyId, CountersignError.from(thrown).code)
         throw thrown

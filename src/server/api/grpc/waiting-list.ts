@@ -6,7 +6,7 @@ import {
   rankWaiting,
   readInSlices,
   rowsOf,
-  type Caller,
+  type AnsweredCaller,
   type WaitingReader,
 } from '../reading/index.js'
 
@@ -14,7 +14,7 @@ interface WaitingQuery {
   readonly person: string
   readonly limit: number
   readonly consistency: Consistency
-  readonly caller: Caller
+  readonly caller: AnsweredCaller
 }
 
 export async function waitingList(

@@ -8,7 +8,7 @@ import type { ServerWritableStream } from '@grpc/grpc-js'
 import { errorTable } from '../../../base/error-table.js'
 import { CountersignError } from '../../../base/errors.js'
 import { timeSlices } from '../../../base/time-slices.js'
-import type { ReceiptLevel, WatchBatch } from '../../node/ports/index.js'
+import type { ServedReceiptLevel, WatchBatch } from '../../node/ports/index.js'
 import { configMethods, type WatchResponse } from '../../../wire/index.js'
 import type { ReaderPort } from '../access/index.js'
 import { toBuffer } from '../../../base/bytes.js'
@@ -239,7 +239,7 @@ function encode(response: WatchResponse): Buffer {
  * Receipts for watches. Many services watch the same paths, so each receipt is built once and cached. If a receipt is
  * not available yet, the watch waits for it and never omits it.
  */
-export type WatchedLevel = Exclude<ReceiptLevel, 'promised'>
+export type WatchedLevel = Exclude<ServedReceiptLevel, 'promised'>
 
 /** Most receipts are ready a few hundred milliseconds after the change. This backoff adds at most 25% to the wait. */
 const firstRetryMs = 10

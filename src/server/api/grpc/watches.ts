@@ -21,7 +21,7 @@ import {
 /** Returns the error code for which an edge cannot confirm the values of this watch. */
 export type WhyStale = (request: WatchRequest, person: ReaderPort['person']) => string | undefined
 
-export type Members = () => Parameters<typeof digestOfMembers>[0]
+export type WatchMembers = () => Parameters<typeof digestOfMembers>[0]
 
 /** The fields are explained in config.proto. */
 export interface StreamRequest extends WatchRequest {
@@ -56,13 +56,13 @@ export class Watches {
   /** Receipts are cached per reader's port, so that one reader never gets a receipt that only another may see. */
   readonly #receipts = new WeakMap<ReaderPort, WatchReceipts>()
   readonly #timer: NodeJS.Timeout
-  readonly #members: Members | undefined
+  readonly #members: WatchMembers | undefined
   /** It is computed once for all watches of a tick. */
   #membersDigest: string | undefined
 
   constructor(options: {
     readonly isReady: () => boolean
-    readonly members?: Members | undefined
+    readonly members?: WatchMembers | undefined
     readonly whyStale?: WhyStale | undefined
     readonly limits: ApiLimits
     readonly logger: Logger

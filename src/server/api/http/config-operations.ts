@@ -5,8 +5,8 @@ import type {
   ReadMode,
   ReportDetails,
   RequestCounts,
-  UnitProblem,
-  UnitReport,
+  ReplicaProblem,
+  ReplicaReport,
 } from '../../../core/approval/index.js'
 import {
   answerWith,
@@ -14,7 +14,7 @@ import {
   emptyAnswer,
   errorSchema,
   withBearerToken,
-  type Answer,
+  type DescribedAnswer,
 } from './described.js'
 import {
   anyJson,
@@ -82,7 +82,9 @@ const reading = {
   }),
 }
 
-function answersWith(content: Answer['content']): Readonly<Record<number, Answer>> {
+function answersWith(
+  content: DescribedAnswer['content'],
+): Readonly<Record<number, DescribedAnswer>> {
   return {
     200: {
       description: 'The values, or with `Accept: text/event-stream` a stream of their changes.',
@@ -128,11 +130,11 @@ export const configOperations = described(
 
 /** The other details serve our own programs, and config.proto describes them. */
 type OwnProgramsReport = Omit<
-  UnitReport,
+  ReplicaReport,
   'person' | Exclude<keyof ReportDetails, 'artifact' | 'readMode' | 'isWaiting' | 'requests'>
 >
 
-const unit = objectOf<OwnProgramsReport>(
+const replica = objectOf<OwnProgramsReport>(
   {
     unit: explained(text, "The replica's name."),
     labels: optional(listOf(objectOf<Label>({ name: text, value: text }))),
@@ -140,7 +142,7 @@ const unit = objectOf<OwnProgramsReport>(
     revision: explained(integer, 'The index up to which it has applied everything.'),
     run: optional(explained(text, 'Random, and new at each start.')),
     problem: optional(
-      objectOf<UnitProblem>({
+      objectOf<ReplicaProblem>({
         kind: explained(text, '`refused`, `failing` or `reverted`.'),
         revision: integer,
         why: optional(text),
@@ -170,7 +172,10 @@ const unit = objectOf<OwnProgramsReport>(
 )
 
 const report = objectOf<PlainReport>(
-  { everyMs: explained(integer, 'The next report comes within this time.'), units: listOf(unit) },
+  {
+    everyMs: explained(integer, 'The next report comes within this time.'),
+    units: listOf(replica),
+  },
   'Report',
 )
 

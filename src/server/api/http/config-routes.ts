@@ -344,7 +344,7 @@ function parseRequest(request: Request): ConfigSelection {
   return { prefix, ...(consumer !== undefined && { consumer }), ...(reader && { reader }) }
 }
 
-/** Without a unit (a process or host), the service counts as one unit. Throws INPUT_INVALID. */
+/** Without a replica (a process or host), the service counts as one replica. Throws INPUT_INVALID. */
 function readerIn({ consumer, unit = consumer, label = [] }: Query): Reader | undefined {
   if (unit === undefined) {
     if (label.length === 0) return undefined

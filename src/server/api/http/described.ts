@@ -27,13 +27,13 @@ export interface Operation {
   readonly body?: Schema
   readonly security?: Security
   /** By status. Every operation also has {@link failure} as its default. */
-  readonly response: Readonly<Record<number, Answer>>
+  readonly response: Readonly<Record<number, DescribedAnswer>>
 }
 
 /** The ways in which a caller may prove who they are. The empty one is for anonymous callers. */
 export type Security = readonly Readonly<Record<string, readonly []>>[]
 
-export interface Answer {
+export interface DescribedAnswer {
   readonly description: string
   readonly headers?: Readonly<Record<string, Schema>>
   /** By media type. */
@@ -55,11 +55,15 @@ export const leftOut = (why: string): FastifyContextConfig => ({ openapi: why })
 
 export const pageOnly = leftOut('Only the web page uses it.')
 
-export function answerWith(description: string, schema: Schema, type = 'application/json'): Answer {
+export function answerWith(
+  description: string,
+  schema: Schema,
+  type = 'application/json',
+): DescribedAnswer {
   return { description, content: { [type]: { schema } } }
 }
 
-export const emptyAnswer = (description: string): Answer => ({ description, type: 'null' })
+export const emptyAnswer = (description: string): DescribedAnswer => ({ description, type: 'null' })
 
 /** A caller may send a read token in `Authorization`, and needs one for what is restricted. */
 export const withBearerToken: Security = [{}, { bearerToken: [] }]

@@ -31,7 +31,7 @@ export {
   orNull,
   text,
   texts,
-  type Fields,
+  type SchemaFields,
   type Schema,
 } from './json-schemas.js'
 export { refusePlainHttp } from './plain-http.js'

@@ -38,10 +38,10 @@ export function optional<T>(schema: Schema<T>): Schema<T | undefined> {
   return marked
 }
 
-export type Fields<T> = { readonly [Name in keyof Required<T>]: Schema<T[Name]> }
+export type SchemaFields<T> = { readonly [Name in keyof Required<T>]: Schema<T[Name]> }
 
 /** Further fields are allowed, because later releases may add some. */
-export function objectOf<T>(properties: Fields<T>, title?: string): Schema<T> {
+export function objectOf<T>(properties: SchemaFields<T>, title?: string): Schema<T> {
   const required = Object.entries<object>(properties)
     .filter(([, schema]) => !optionals.has(schema))
     .map(([name]) => name)

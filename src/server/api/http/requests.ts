@@ -12,7 +12,7 @@ import {
   requestIdHeader,
   traceparentHeader,
 } from '../../../wire/index.js'
-import type { Caller } from '../reading/index.js'
+import type { AnsweredCaller } from '../reading/index.js'
 
 /**
  * Throws CALLER_REFUSED unless `callers` admits the request. The error tells the operator to change the configuration
@@ -107,12 +107,12 @@ export function paceReads(server: FastifyInstance): void {
 /** Returns the options for a read on behalf of an HTTP request: local, and cancelled when the caller disconnects. */
 export function readFor({ raw }: FastifyReply): {
   readonly consistency: 'local'
-  readonly caller: Caller
+  readonly caller: AnsweredCaller
 } {
   // Watch the socket too: a pipelined response that waits behind another gets no event when the connection closes.
   const { socket } = raw.req
   const isOver = (): boolean => raw.destroyed || raw.writableFinished || socket.destroyed
-  const caller: Caller = {
+  const caller: AnsweredCaller = {
     peer: `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`,
     isOver,
     whenOver(then) {

@@ -6,6 +6,6 @@ export {
   requestTextMax,
   type RequestsQuery,
 } from './mailbox.js'
-export { Register } from './register.js'
+export { InvitationRegister } from './register.js'
 export { repeatWithdrawals } from './repeat-withdrawals.js'
 export { governedIn } from './governed.js'

@@ -26,11 +26,11 @@ import {
 import { nodeCode } from '../../../domain/review/index.js'
 import type { ConfigReads, NodePort } from '../../node/ports/index.js'
 import { governedIn, type GovernedNow } from './governed.js'
-import type { Register } from './register.js'
+import type { InvitationRegister } from './register.js'
 
 export interface MailboxOptions {
   readonly node: Pick<NodePort, 'present' | 'read'>
-  readonly register: Register
+  readonly register: InvitationRegister
   readonly wallMs: () => number
   /** Returns the CAs that this node trusts now, in PEM. */
   readonly ca: () => string

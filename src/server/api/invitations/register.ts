@@ -13,7 +13,7 @@ export interface RegisterOptions {
   readonly save: (records: readonly InvitationRecord[]) => Promise<void>
 }
 
-export class Register {
+export class InvitationRegister {
   readonly #options: RegisterOptions
   /** By invitation id. */
   readonly #records = new Map<string, InvitationRecord>()

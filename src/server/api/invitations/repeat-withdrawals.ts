@@ -1,7 +1,7 @@
 /** Repeats withdrawals to the other nodes, for one that was down, is new, or has lost its disk. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { InvitationRecord } from '../../../client/api/invitations/index.js'
-import type { Register } from './register.js'
+import type { InvitationRegister } from './register.js'
 
 const roundMs = 3000
 /** Many withdrawals make a round longer, and cause no more load. */
@@ -9,7 +9,7 @@ const betweenMs = 100
 
 /** `passOn` never fails. Returns a function that stops the repeating. */
 export function repeatWithdrawals(
-  register: Register,
+  register: InvitationRegister,
   passOn: (record: InvitationRecord) => void,
 ): () => void {
   const stop = new AbortController()

@@ -13,7 +13,12 @@ import { CountersignError } from '../../../base/errors.js'
 import { failure } from '../../../base/failures.js'
 import { RateLimit } from '../../../base/rate-limit.js'
 import { nonceOf } from '../../../client/api/invitations/index.js'
-import type { Identity, LoginStart, LoginWishes, Provider } from '../../../client/login/index.js'
+import type {
+  LoginIdentity,
+  LoginStart,
+  LoginWishes,
+  Provider,
+} from '../../../client/login/index.js'
 import type { Signer } from '../../../core/signing/index.js'
 import { namesLogin } from '../../../domain/queries/index.js'
 import {
@@ -21,7 +26,7 @@ import {
   hasEmail,
   hasLogin,
   ownersOfLogin,
-  type Confirmed,
+  type ConfirmedLogin,
   type LoginKey,
 } from '../../../domain/logins/index.js'
 import type { PresentState } from '../../node/ports/index.js'
@@ -48,9 +53,9 @@ export interface LoginsOptions {
   readonly failed?: (error: CountersignError) => void
 }
 
-export type Session = Pick<SessionBody, 'email' | 'account' | 'login'>
+export type LoginSession = Pick<SessionBody, 'email' | 'account' | 'login'>
 
-type Holder = Pick<Session, 'email' | 'account'>
+type Holder = Pick<LoginSession, 'email' | 'account'>
 
 export class Logins {
   readonly #options: LoginsOptions
@@ -107,7 +112,7 @@ export class Logins {
   }
 
   /** Returns undefined unless the session lets its holder read now. It asks the provider nothing. */
-  sessionOf(token: string): Session | undefined {
+  sessionOf(token: string): LoginSession | undefined {
     const { present, wallMs, logouts } = this.#options
     const body = this.#open(token)
     if (body === undefined || !logouts.allows(body)) return undefined
@@ -126,7 +131,10 @@ export class Logins {
   }
 
   /** Checks that the provider has issued the token for this key. Throws LOGIN_REFUSED, EXPIRED or PROVIDER_UNAVAILABLE. */
-  async verify(idToken: string, key: LoginKey): Promise<Confirmed & Pick<Identity, 'issuedAtMs'>> {
+  async verify(
+    idToken: string,
+    key: LoginKey,
+  ): Promise<ConfirmedLogin & Pick<LoginIdentity, 'issuedAtMs'>> {
     const provider = await this.#currentProvider()
     const identity = await provider.verify(idToken, nonceOf(key))
     const people = [...governedIn(this.#options.present).people()]
@@ -160,7 +168,7 @@ export class Logins {
     return people.find((one) => one.status === 'removed' && hasEmail(one) && !hasLogin(one))
   }
 
-  #sign({ email, account, groups, isDoubted }: Identity, provider: LoginReaders): string {
+  #sign({ email, account, groups, isDoubted }: LoginIdentity, provider: LoginReaders): string {
     const { present, nodeId: node, nodeKey, wallMs } = this.#options
     const barred = this.#barredAs({ email, account })
     if (barred !== undefined) {

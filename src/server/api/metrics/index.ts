@@ -1,3 +1,3 @@
 /** A node's own metrics for Prometheus (docs/reference/metrics.md). */
-export { createMetrics, createRepairMetrics, type Metrics } from './metrics.js'
+export { createMetrics, createRepairMetrics, type OwnMetrics } from './metrics.js'
 export { collectProcessMetrics } from './process-metrics.js'

@@ -4,12 +4,12 @@ import { maxOf } from '../../../base/lists.js'
 import { commit } from '../../../base/version.js'
 import { isBackupOverdue, weightOf } from '../../../domain/cluster-health/index.js'
 import { shownCounts } from '../../../domain/changes/index.js'
-import type { KnownUnit } from '../../../domain/rollouts/index.js'
+import type { KnownReplica } from '../../../domain/rollouts/index.js'
 import type {
   LatencyListener,
   NodeStatus,
   ResponseFacts,
-  SignalFacts,
+  MetricFacts,
   WebhookFacts,
 } from '../../node/ports/index.js'
 import type { MachineEvent } from '../../../core/state-machine/index.js'
@@ -22,13 +22,13 @@ export interface Scrape extends NodeStatus {
   readonly tickMs: number
   readonly longestIterationMs: number
   readonly logLinesLost: number
-  readonly signals: readonly SignalFacts[]
+  readonly signals: readonly MetricFacts[]
   readonly response: ResponseFacts | undefined
   readonly webhooks: readonly WebhookFacts[]
   readonly limited: Callers['refused'] | undefined
   readonly units: NodeReports | undefined
   readonly maintenance: MaintenanceView | undefined
-  readonly knownUnits: readonly KnownUnit[]
+  readonly knownUnits: readonly KnownReplica[]
   /** These three are null if the node cannot read its state. */
   readonly blocked: { readonly failed: number; readonly pending: number } | null
   readonly stragglers: number | null
@@ -37,15 +37,15 @@ export interface Scrape extends NodeStatus {
 
 /** True counts as 1. Null and undefined leave the sample out. */
 type Value = number | boolean | null | undefined
-export type Sample = readonly [Value, ...labelValues: string[]]
+export type OwnSample = readonly [Value, ...labelValues: string[]]
 
 /** Where the values of a metric come from. */
 interface Source {
   readonly labels: readonly string[]
   /** Returns the current values. For a counter they are totals that are kept elsewhere. */
-  readonly read?: (scrape: Scrape) => readonly Sample[]
+  readonly read?: (scrape: Scrape) => readonly OwnSample[]
   /** Returns what one applied entry adds to a counter. */
-  readonly count?: (events: readonly MachineEvent[]) => readonly Sample[]
+  readonly count?: (events: readonly MachineEvent[]) => readonly OwnSample[]
   /** The latency that a histogram observes. */
   readonly stage?: Parameters<LatencyListener>[0]
 }
@@ -98,7 +98,7 @@ const perSchedule = (read: (record: BackupRecord, now: number) => Value): Source
 
 const usedShare = (used = 0, free = 0): Value => (used + free === 0 ? null : used / (used + free))
 
-const perSource = (read: Reader<SignalFacts['sources'][number]>): Source =>
+const perSource = (read: Reader<MetricFacts['sources'][number]>): Source =>
   by(['signal', 'source'], (scrape) =>
     scrape.signals.flatMap(({ name, sources }) =>
       sources.map((each) => [read(each, scrape), name, each.id]),
@@ -127,7 +127,7 @@ function tally<Item>(
   states: readonly string[],
   items: Iterable<Item>,
   stateOf: (item: Item) => string,
-): Sample[] {
+): OwnSample[] {
   const counts = new Map(states.map((state) => [state, 0]))
   for (const item of items) counts.set(stateOf(item), (counts.get(stateOf(item)) ?? 0) + 1)
   return states.map((state) => [counts.get(state), state])
@@ -138,7 +138,7 @@ const seconds = (ms: number | null | undefined): Value => (ms == null ? null : m
 /** The total since the process started, so that scrapers do not affect each other. */
 export const loopBusySeconds = (): number => performance.eventLoopUtilization().active / 1000
 
-function readCertificateEnds({ certificates }: Scrape): Sample[] {
+function readCertificateEnds({ certificates }: Scrape): OwnSample[] {
   // While two CAs are trusted, only the later expiry matters.
   const ends = new Map<string, number>()
   for (const { name, endsAtMs } of certificates) {
@@ -152,7 +152,7 @@ const checkStates = ['failed', 'pending'] as const
 const peerStates = ['probe', 'replicate', 'snapshot']
 const refusalReasons = ['notLeader', 'bytesWaiting', 'commandsWaiting'] as const
 const roles = ['follower', 'preCandidate', 'candidate', 'leader']
-const unitStates = 'well refused failing reverted silent died unknown unreporting'.split(' ')
+const replicaStates = 'well refused failing reverted silent died unknown unreporting'.split(' ')
 
 export const metricCatalogue = {
   countersign_build_info: gauge(
@@ -522,7 +522,7 @@ export const metricCatalogue = {
   countersign_units: gauge(
     'Replicas that this node knows. `state` is one of well, refused, failing, reverted, silent, died, unknown or unreporting.',
     by(['state'], ({ knownUnits }) =>
-      tally(unitStates, knownUnits, ({ presence, problem }) =>
+      tally(replicaStates, knownUnits, ({ presence, problem }) =>
         presence === 'reporting' ? (problem?.kind ?? 'well') : presence,
       ),
     ),

@@ -10,14 +10,14 @@ import {
   metricCatalogue,
   type MetricName,
   type MetricRow,
-  type Sample,
+  type OwnSample,
   type Scrape,
 } from './metric-catalogue.js'
-import { readForAll, readInSlices, readPaced, type Watching } from '../reading/index.js'
+import { readForAll, readInSlices, readPaced, type StatusSources } from '../reading/index.js'
 import type { NodeReports } from '../replicas/index.js'
 import { collectProcessMetrics } from './process-metrics.js'
 
-export interface Metrics {
+export interface OwnMetrics {
   readonly contentType: string
   text(): Promise<string>
   close(): void
@@ -35,12 +35,12 @@ export function createMetrics(
     readonly callers?: Pick<Callers, 'refused'>
     readonly logLinesLost?: (() => number) | undefined
     readonly units?: NodeReports | undefined
-  } & Watching,
-): Metrics {
+  } & StatusSources,
+): OwnMetrics {
   const registry = new Registry()
   collectProcessMetrics(registry)
   const metrics = Object.keys(metricCatalogue).map(
-    (name) => new Metric(name as MetricName, registry),
+    (name) => new OwnMetric(name as MetricName, registry),
   )
   const counted = metrics.filter(({ row }) => row.count !== undefined)
   const timed = new Map(metrics.map((metric) => [metric.row.stage, metric]))
@@ -97,7 +97,7 @@ export function createMetrics(
 }
 
 /** Reports only a few metrics. Zeros for the others would look like a node that has lost all its data. */
-export function createRepairMetrics(facts: () => RepairFacts): Metrics {
+export function createRepairMetrics(facts: () => RepairFacts): OwnMetrics {
   const registry = new Registry()
   collectDefaultMetrics({ register: registry })
   const readers: readonly (readonly [MetricName, (facts: RepairFacts) => number | null])[] = [
@@ -110,7 +110,7 @@ export function createRepairMetrics(facts: () => RepairFacts): Metrics {
       ({ missing }) => missing && missing.to - missing.from + 1,
     ],
   ]
-  const metrics = readers.map(([name, read]) => ({ metric: new Metric(name, registry), read }))
+  const metrics = readers.map(([name, read]) => ({ metric: new OwnMetric(name, registry), read }))
   return {
     contentType: registry.contentType,
     text: () => {
@@ -125,7 +125,7 @@ export function createRepairMetrics(facts: () => RepairFacts): Metrics {
 }
 
 /** One row of the catalogue in a registry. */
-class Metric {
+class OwnMetric {
   readonly row: MetricRow
   readonly #metric: Gauge | Counter | Histogram
 
@@ -139,7 +139,7 @@ class Metric {
   }
 
   /** Replaces all values, because a peer may have left or this node may have lost leadership. */
-  set(samples: readonly Sample[]): void {
+  set(samples: readonly OwnSample[]): void {
     const metric = this.#metric
     metric.reset()
     // prom-client would report a gauge without labels as 0, which looks like a measurement.
@@ -147,7 +147,7 @@ class Metric {
     this.add(samples)
   }
 
-  add(samples: readonly Sample[]): void {
+  add(samples: readonly OwnSample[]): void {
     const metric = this.#metric
     for (const [value, ...labelValues] of samples) {
       if (value == null) continue

@@ -1,6 +1,6 @@
 /**
  * The state machine calls a stage held once its time is over. Only a detector knows that this time has begun again, as
- * after a restart of healthy units. People are shown such a stage as running until the later time, and are not asked to
+ * after a restart of healthy replicas. People are shown such a stage as running until the later time, and are not asked to
  * waive its reports.
  */
 import type { Hex16, Ms } from '../../../core/approval/index.js'
@@ -12,9 +12,9 @@ interface Expectations {
   readonly wallMs: () => Ms
 }
 
-/** After the expected time, the units must report once more, and a majority of the nodes must agree. */
+/** After the expected time, the replicas must report once more, and a majority of the nodes must agree. */
 const graceMs = 60_000
-/** Units take a change a little after its stage begins. That is no reason for each node to show a time of its own. */
+/** Replicas take a change a little after its stage begins. That is no reason for each node to show a time of its own. */
 const usualDelayMs = 30_000
 
 export function withExpectedStages(reads: ConfigReads, expectations: Expectations): ConfigReads {

@@ -1,7 +1,7 @@
 /** Reads that are too much work for one iteration of the event loop (docs/reference/readers.md#large-configurations). */
 export { differenceOf } from './differences.js'
 export { changesPage, entriesPage, incidentsPage, rowsOf, valueAt } from './lists.js'
-export { Prepared } from './prepared.js'
+export { PreparedAnswer } from './prepared.js'
 export { recentReceipt } from './recent-receipt.js'
 export { listStanding } from './standing-list.js'
 export { timelinePage } from './timeline-page.js'
@@ -13,7 +13,7 @@ export {
   readInSlices,
   readPaced,
   readWhenDue,
-  type Caller,
+  type AnsweredCaller,
 } from './read-in-slices.js'
-export { isAway, reportStatus, shownHealth, type ViewClock, type Watching } from './status.js'
+export { isAway, reportStatus, shownHealth, type ViewClock, type StatusSources } from './status.js'
 export { showingExpectedStages } from './expected-stages.js'

@@ -3,7 +3,7 @@
  * it. A connection and a host get only a share of the slots, so a caller that stops reading delays mainly itself.
  */
 
-export interface Caller {
+export interface AnsweredCaller {
   /** The remote end of its connection, as `host:port`. */
   readonly peer: string
   /** True once the caller has disconnected or has received its whole answer. */
@@ -66,7 +66,7 @@ export class LargeAnswers {
   }
 
   /** Frees the slot when the caller has its answer. The returned function frees it at once. */
-  leaveWhenSent(caller: Caller): () => void {
+  leaveWhenSent(caller: AnsweredCaller): () => void {
     let isLeft = false
     const leave = (): void => {
       if (isLeft) return

@@ -1,6 +1,6 @@
 import { isAtOrBelow } from '../../../core/approval/index.js'
 import { pushAll } from '../../../base/lists.js'
-import { prefixesIn, type Range } from '../../../base/prefixes.js'
+import { prefixesIn, type PathRange } from '../../../base/prefixes.js'
 import type { Steps } from '../../../base/steps.js'
 import type { ChangeFilter, ConfigReads, EntryReads } from '../../node/ports/index.js'
 import type {
@@ -15,7 +15,7 @@ const pathsInStep = 256
 const incidentsInStep = 8
 
 /** A path selects itself and all paths under it. `within` must be sorted. */
-interface EntriesQuery extends Range {
+interface EntriesQuery extends PathRange {
   readonly after?: string
   readonly limit: number
   readonly isEnough?: (count: number) => boolean

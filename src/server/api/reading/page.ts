@@ -7,7 +7,7 @@ import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 
-export interface Candidate<Position> {
+export interface PageCandidate<Position> {
   /** A path or a change id, as `touched` reports it. */
   readonly name: string
   readonly position: Position
@@ -21,7 +21,7 @@ export interface PagePlan<Position extends string | number, Value, Item> {
   readonly bytesMax?: number
   /** Returns the next few candidates in ascending order. `upTo` is the last position scanned, or null at the end. */
   scan(after: Position | undefined): {
-    readonly candidates: readonly Candidate<Position>[]
+    readonly candidates: readonly PageCandidate<Position>[]
     readonly upTo: Position | null
   }
   /** Returns the position of an item that was written during the read, or undefined if it is not in the list. */
@@ -39,7 +39,7 @@ export interface Finished<Item> {
   readonly bytes: number
 }
 
-interface PageItem<Position, Item> extends Candidate<Position> {
+interface PageItem<Position, Item> extends PageCandidate<Position> {
   found?: Finished<Item>
   readonly isRewritten?: true
 }

@@ -12,7 +12,7 @@ interface Kept<Answer> {
   readonly expiry: NodeJS.Timeout
 }
 
-export class Prepared<Answer> {
+export class PreparedAnswer<Answer> {
   readonly #bytesMax: number
   /** The answer that was used longest ago comes first. */
   readonly #kept = new Map<string, Kept<Answer>>()

@@ -4,7 +4,7 @@ import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
 import { arrivals, timeSlices, type TimeSlices } from '../../../base/time-slices.js'
 import type { Consistency } from '../../node/ports/index.js'
-import { LargeAnswers, type Caller } from './large-answers.js'
+import { LargeAnswers, type AnsweredCaller } from './large-answers.js'
 
 /** An answer that never waits for others. Exceeded: it is a large one. See docs/reference/limits.md#large-answers. */
 const smallAnswerBytesMax = 256 * 1024
@@ -23,7 +23,7 @@ const heavyReadsPerHostMax = 8
 /** Such questions at one time, for one connection. Exceeded: the next one waits. Unlisted. */
 const heavyReadsPerConnectionMax = 4
 
-export type { Caller }
+export type { AnsweredCaller }
 
 interface Read<T> {
   readonly value: T
@@ -38,7 +38,7 @@ interface Source<Reads> {
  * A read in steps. The state from `now` is valid for one step only, because entries are applied between steps. Each
  * step yields the bytes that it adds to the response. The read may be restarted, so it must have no side effects.
  */
-export type Reading<Reads, T> = (now: () => Reads) => Steps<T>
+export type SlicedReading<Reads, T> = (now: () => Reads) => Steps<T>
 
 export interface LongRead<T> extends Read<T> {
   /** The revision at the first step. `revision` is that at the last step. */
@@ -68,7 +68,7 @@ export async function readWhenDue<Reads, T>(
  */
 export async function readPaced<Reads, T>(
   source: Source<Reads>,
-  { consistency, caller }: { readonly consistency: Consistency; readonly caller: Caller },
+  { consistency, caller }: { readonly consistency: Consistency; readonly caller: AnsweredCaller },
   query: (reads: Reads) => T,
 ): Promise<Read<T>> {
   let now: Reads
@@ -85,7 +85,7 @@ export async function readPaced<Reads, T>(
 }
 
 /** Options for a read that many callers share, and that must continue when one of them disconnects. */
-export const readForAll: { readonly consistency: Consistency; readonly caller: Caller } = {
+export const readForAll: { readonly consistency: Consistency; readonly caller: AnsweredCaller } = {
   consistency: 'local',
   caller: {
     peer: '',
@@ -108,8 +108,8 @@ let line: Promise<void> = Promise.resolve()
 /** Throws CANCELLED if the caller has disconnected, and passes on errors from the steps. */
 export async function readInSlices<Reads, T>(
   source: Source<Reads>,
-  { consistency, caller }: { readonly consistency: Consistency; readonly caller: Caller },
-  reading: Reading<Reads, T>,
+  { consistency, caller }: { readonly consistency: Consistency; readonly caller: AnsweredCaller },
+  reading: SlicedReading<Reads, T>,
 ): Promise<LongRead<T>> {
   let work = new Work(reading, false)
   const advance = (reads: Reads) => {
@@ -151,8 +151,8 @@ const heavyReads = new LargeAnswers({
 /** Runs a read whose answer is small, but which holds much memory while it works. Only a few of those run at a time. */
 export async function readFewAtOnce<Reads, T>(
   source: Source<Reads>,
-  { consistency, caller }: { readonly consistency: Consistency; readonly caller: Caller },
-  reading: Reading<Reads, T>,
+  { consistency, caller }: { readonly consistency: Consistency; readonly caller: AnsweredCaller },
+  reading: SlicedReading<Reads, T>,
 ): Promise<Read<T>> {
   // The wait for the leader takes no slot.
   await source.read(consistency, () => null)
@@ -167,12 +167,12 @@ export async function readFewAtOnce<Reads, T>(
 class Work<Reads, T> {
   hasSlot: boolean
   firstRevision: number | undefined
-  readonly #reading: Reading<Reads, T>
+  readonly #reading: SlicedReading<Reads, T>
   #steps: Steps<T> | undefined
   #reads: Reads | undefined
   #bytes = 0
 
-  constructor(reading: Reading<Reads, T>, hasSlot: boolean) {
+  constructor(reading: SlicedReading<Reads, T>, hasSlot: boolean) {
     this.#reading = reading
     this.hasSlot = hasSlot
   }

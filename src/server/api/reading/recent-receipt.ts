@@ -3,12 +3,12 @@
  * for each of its changes. A reader only checks what the change wrote, and a recent receipt proves that as well.
  */
 import type { ConfigPort, ReceiptOptions } from '../../node/ports/index.js'
-import { Prepared } from './prepared.js'
+import { PreparedAnswer } from './prepared.js'
 
 /** Prepared receipts, in a node or an edge. Exceeded: the least used are dropped. See docs/reference/limits.md#large-answers. Unlisted. */
 const preparedReceiptsBytesMax = 16 * 1024 * 1024
 
-const receipts = new Prepared<Uint8Array>(preparedReceiptsBytesMax)
+const receipts = new PreparedAnswer<Uint8Array>(preparedReceiptsBytesMax)
 
 /** `port` is not filtered. The caller must check that its reader may see the receipt. */
 export async function recentReceipt(

@@ -1,7 +1,7 @@
 /** The status that a node reports over gRPC, and by which it is judged. */
 import { commit } from '../../../base/version.js'
 import { silentAfterMs } from '../../../domain/cluster-health/index.js'
-import type { NodeStatus, ResponsePort, SignalsPort } from '../../node/ports/index.js'
+import type { NodeStatus, ResponsePort, MetricsPort } from '../../node/ports/index.js'
 import type {
   OngoingIncident,
   MaintenanceView,
@@ -15,9 +15,9 @@ export interface ViewClock {
   readonly tickMs: number
 }
 
-/** The node's signal collection, incident response, list of readers and facts for maintenance, where it has them. */
-export interface Watching {
-  readonly signals?: Pick<SignalsPort, 'list'> | undefined
+/** The node's metric collection, incident response, list of readers and facts for maintenance, where it has them. */
+export interface StatusSources {
+  readonly signals?: Pick<MetricsPort, 'list'> | undefined
   readonly response?: ResponsePort | undefined
   readonly maintenance?: { view(): MaintenanceView } | undefined
   readonly units?:
@@ -28,7 +28,11 @@ export interface Watching {
     | undefined
 }
 
-export function reportStatus(status: NodeStatus, clock: ViewClock, watching: Watching): StatusView {
+export function reportStatus(
+  status: NodeStatus,
+  clock: ViewClock,
+  watching: StatusSources,
+): StatusView {
   const { raft, machine } = status
   const { nowMs, tickMs } = clock
   const connected = new Map(status.links.map((link) => [link.id, link.connected]))
@@ -83,7 +87,7 @@ export function reportStatus(status: NodeStatus, clock: ViewClock, watching: Wat
     removed: status.removed,
     away: status.members.map(({ id }) => id).filter((id) => isAway(status, id)),
     diskStalled: status.diskStalled,
-    badSignals: findBadSignals(watching),
+    badSignals: findBadMetrics(watching),
     readers: watching.units?.readers() ?? [],
     ongoingIncidents: watching.units?.incidents.ongoing ?? [],
     ...definedFields({ maintenance: watching.maintenance?.view() }),
@@ -127,8 +131,8 @@ export function shownHealth(status: NodeStatus): NodeStatus['health'] {
   })
 }
 
-/** Lists the signals that are bad in total, or in the units that have a staged change, or have never had a sample. */
-function findBadSignals({ signals, response }: Watching): StatusView['badSignals'] {
+/** Lists the metrics that are bad in total, or in the replicas that have a staged change, or have never had a sample. */
+function findBadMetrics({ signals, response }: StatusSources): StatusView['badSignals'] {
   const bad = response?.facts().bad ?? []
   return (signals?.list() ?? []).flatMap((facts) => {
     const { name, alert, failing, blindSince, threshold, direction } = facts

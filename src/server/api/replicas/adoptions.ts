@@ -1,4 +1,4 @@
-/** Compares what a node knows of units with its changes: for one reader's question, and for the metrics. */
+/** Compares what a node knows of replicas with its changes: for one reader's question, and for the metrics. */
 import type { Hex16, Path, Revision } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { filterInSteps } from '../../../base/lists-in-steps.js'
@@ -13,26 +13,26 @@ import {
   type StageHold,
   type Turn,
   type TurnQuestion,
-  type Verdict,
-  type KnownUnit,
-  type Problem,
+  type RolloutVerdict,
+  type KnownReplica,
+  type RolloutProblem,
   type ServiceRequests,
-  type SignalProblem,
+  type MetricProblem,
   type TurnTimes,
 } from '../../../domain/rollouts/index.js'
-import type { ConfigReads, ServiceReviewPort, UnitsPort } from '../../node/ports/index.js'
+import type { ConfigReads, ServiceReviewPort, ReplicasPort } from '../../node/ports/index.js'
 import type { DeliveredChange, ReaderFinding } from '../../../domain/queries/index.js'
 import type { Simulations, TrialDispatcher } from '../trials/index.js'
 import { withVerdict } from './advice.js'
 import type { SkippedStagesCheck } from './skipped-stages.js'
 import { noIncidentNews, type IncidentNews } from './incidents/incident-news.js'
-import type { Alarms } from './incidents/request-alarms.js'
+import type { AlarmsByService } from './incidents/request-alarms.js'
 import { adoptionsMax } from './limits.js'
 
 export interface AdoptionQuery {
   readonly changeIds: readonly Hex16[]
   readonly paths: readonly Path[]
-  /** Reports whether the asker may read all that a unit reads under this prefix. */
+  /** Reports whether the asker may read all that a replica reads under this prefix. */
   readonly seesAllOf: (prefix: string) => boolean
   /** The same for the counts of requests, which quote no value. The default is `seesAllOf`. */
   readonly seesCountsOf?: (prefix: string) => boolean
@@ -40,19 +40,19 @@ export interface AdoptionQuery {
 
 /** What this node has concluded from the reports. */
 interface Findings {
-  verdictOn(changeId: Hex16): Verdict | undefined
+  verdictOn(changeId: Hex16): RolloutVerdict | undefined
   requestsOn(changeId: Hex16, maySee?: (read: string) => boolean): readonly ServiceRequests[]
-  requestAlarms(): Alarms
+  requestAlarms(): AlarmsByService
   /** Returns undefined if the replica does not count its requests, or has only just begun. */
-  requestsPerSecond(unit: KnownUnit): number | undefined
+  requestsPerSecond(replica: KnownReplica): number | undefined
   holdOn(changeId: Hex16): StageHold | undefined
   /** Returns when its detector will pass the current stage, if only time has to pass. */
   passesAt(changeId: Hex16): number | undefined
   orderFor(question: TurnQuestion): Turn
 }
 
-/** A node's units, and what else decides about their stages and rollbacks. */
-export interface Fleet extends UnitsPort {
+/** A node's replicas, and what else decides about their stages and rollbacks. */
+export interface Fleet extends ReplicasPort {
   readonly review?: ServiceReviewPort | undefined
   readonly trials?: TrialDispatcher | undefined
   readonly simulations?: Simulations | undefined
@@ -61,8 +61,8 @@ export interface Fleet extends UnitsPort {
   readonly incidents: IncidentNews
   /** Returns the running rollouts and the latest changes, restricted ones too. */
   readonly deliveries: () => readonly DeliveredChange[]
-  /** Returns those of these signals that are not good. */
-  readonly signalProblems: (names: readonly string[]) => readonly SignalProblem[]
+  /** Returns those of these metrics that are not good. */
+  readonly signalProblems: (names: readonly string[]) => readonly MetricProblem[]
   /** Returns undefined while the node starts. */
   readonly findings?: (() => Findings | undefined) | undefined
   /** Returns the recent readers that a private cluster would not serve. */
@@ -72,8 +72,8 @@ export interface Fleet extends UnitsPort {
 }
 
 /** For a node that takes no reports. */
-export const noUnits: Fleet = {
-  units: () => mapInSteps([], (unit) => unit),
+export const noReplicas: Fleet = {
+  units: () => mapInSteps([], (replica) => replica),
   isComplete: () => false,
   listensSince: () => 0,
   deliveries: () => [],
@@ -82,12 +82,12 @@ export const noUnits: Fleet = {
   incidents: noIncidentNews,
 }
 
-/** Remembered for the latest questions, since a `Reach` hashes the name of every unit. */
-const reaches = new WeakMap<UnitsPort, Map<Hex16, Reach>>()
+/** Remembered for the latest questions, since a `Reach` hashes the name of every replica. */
+const reaches = new WeakMap<ReplicasPort, Map<Hex16, Reach>>()
 const reachesMax = 16
 
 export function reachOf(
-  port: UnitsPort,
+  port: ReplicasPort,
   { changeId, delivery, paths, overwritten, rollback }: DeliveredChange,
 ): Reach {
   const kept = reaches.get(port) ?? new Map<Hex16, Reach>()
@@ -132,14 +132,14 @@ export function* adoptionsOf(
     yield 0
   }
   ids.delete('')
-  const units = yield* withoutClosedReasons(known, seesAllOf)
+  const replicas = yield* withoutClosedReasons(known, seesAllOf)
   const adoptions: Adoption[] = []
   for (const changeId of ids) {
     const change = now().delivered(changeId)
     if (change === undefined) continue
     const options = { isViewComplete, ...termsOf(now(), port, change) }
     const reach = reachOf(port, change)
-    const counted = yield* adoptionOf(reach, units, options)
+    const counted = yield* adoptionOf(reach, replicas, options)
     const verdict = port.findings?.()?.verdictOn(changeId)
     const adoption = verdict ? yield* paced(() => withVerdict(counted, verdict, now())) : counted
     const isOverwritten =
@@ -190,16 +190,16 @@ function termsOf(
   }
 }
 
-/** A reason may quote any value that its unit reads, also outside the change. */
+/** A reason may quote any value that its replica reads, also outside the change. */
 function withoutClosedReasons(
-  units: readonly KnownUnit[],
+  replicas: readonly KnownReplica[],
   seesAllOf: AdoptionQuery['seesAllOf'],
-): Steps<readonly KnownUnit[]> {
-  return mapInSteps(units, (unit) => {
-    const { problem, diedOf } = unit
-    const hasReason = (problem?.why ?? diedOf?.why ?? unit.unready) !== undefined
-    if (!hasReason || unit.reads.every(seesAllOf)) return unit
-    const { unready: _unready, ...shown } = unit
+): Steps<readonly KnownReplica[]> {
+  return mapInSteps(replicas, (replica) => {
+    const { problem, diedOf } = replica
+    const hasReason = (problem?.why ?? diedOf?.why ?? replica.unready) !== undefined
+    if (!hasReason || replica.reads.every(seesAllOf)) return replica
+    const { unready: _unready, ...shown } = replica
     return {
       ...shown,
       ...(problem && { problem: withoutReason(problem) }),
@@ -208,9 +208,13 @@ function withoutClosedReasons(
   })
 }
 
-const withoutReason = ({ kind, revision, since }: Problem): Problem => ({ kind, revision, since })
+const withoutReason = ({ kind, revision, since }: RolloutProblem): RolloutProblem => ({
+  kind,
+  revision,
+  since,
+})
 
-/** Every waiting unit asks again and again, so one question must stay cheap. */
+/** Every waiting replica asks again and again, so one question must stay cheap. */
 const lackedChangesMax = 8
 
 /** Returns the changes that the readers of these prefixes lack, in the order in which they were delivered. */
@@ -218,11 +222,11 @@ function* changesLackedUnder(
   prefixes: readonly string[],
   now: () => ConfigReads,
   port: Fleet,
-  units: readonly KnownUnit[],
+  replicas: readonly KnownReplica[],
 ): Steps<readonly Hex16[]> {
   if (prefixes.length === 0) return []
   const readers = yield* filterInSteps(
-    units,
+    replicas,
     ({ reads, problem }) => !problem && reads.some((one) => prefixes.includes(one)),
   )
   const { lackedFrom } = yield* findStragglers(port, readers, yield* paced(port.deliveries))
@@ -230,21 +234,21 @@ function* changesLackedUnder(
   return ids.slice(-lackedChangesMax).filter((id) => now().pathsOf(id).length > 0)
 }
 
-/** Finds the reporting units that lack one of these changes, or its rollback, although it has reached them. */
+/** Finds the reporting replicas that lack one of these changes, or its rollback, although it has reached them. */
 export function* findStragglers(
-  port: UnitsPort,
-  units: readonly KnownUnit[],
+  port: ReplicasPort,
+  replicas: readonly KnownReplica[],
   changes: readonly DeliveredChange[],
 ): Steps<{
-  readonly stragglers: ReadonlySet<KnownUnit>
+  readonly stragglers: ReadonlySet<KnownReplica>
   readonly lackedFrom: ReadonlyMap<Hex16, Revision>
 }> {
   const reporting = yield* filterInSteps(
-    units,
+    replicas,
     ({ presence, isReplaced }) => presence !== 'unreporting' && presence !== 'left' && !isReplaced,
   )
   const oldest = reporting.reduce((least, { revision }) => Math.min(least, revision), Infinity)
-  const stragglers = new Set<KnownUnit>()
+  const stragglers = new Set<KnownReplica>()
   const lackedFrom = new Map<Hex16, Revision>()
   for (const change of changes) {
     const { changeId, delivery, rollback } = change
@@ -252,12 +256,12 @@ export function* findStragglers(
     const reach = reachOf(port, change)
     const behind = yield* filterInSteps(
       reporting,
-      (unit) => reach.mayDeliverAfter(unit.revision) && reach.isReadBy(unit),
+      (replica) => reach.mayDeliverAfter(replica.revision) && reach.isReadBy(replica),
     )
-    yield* reach.map(behind, (unit) => {
-      const at = reach.deliveredAt(unit)
-      if (at === undefined || unit.revision >= reach.dueAt(unit, at)) return
-      stragglers.add(unit)
+    yield* reach.map(behind, (replica) => {
+      const at = reach.deliveredAt(replica)
+      if (at === undefined || replica.revision >= reach.dueAt(replica, at)) return
+      stragglers.add(replica)
       lackedFrom.set(changeId, Math.min(at, lackedFrom.get(changeId) ?? at))
     })
     yield 0

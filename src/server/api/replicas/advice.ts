@@ -5,13 +5,17 @@ import {
   explainVerdict,
   type Adoption,
   type NextStep,
-  type Verdict,
+  type RolloutVerdict,
 } from '../../../domain/rollouts/index.js'
 import type { ChangeView } from '../../../domain/queries/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 
 /** `reads` is the state as the asker may see it. */
-export function withVerdict(adoption: Adoption, verdict: Verdict, reads: ConfigReads): Adoption {
+export function withVerdict(
+  adoption: Adoption,
+  verdict: RolloutVerdict,
+  reads: ConfigReads,
+): Adoption {
   const isVisible = (id: Hex16): boolean => reads.pathsOf(id).length > 0
   const { changeId, nextSteps = [] } = adoption
   const { steps, rows, suspects, isOfRollback } = verdict

@@ -1,5 +1,5 @@
-/** How the reports of units reach the nodes (docs/reference/unit-reports.md). */
-export { adoptionsOf, noUnits, type Fleet } from './adoptions.js'
+/** How the reports of replicas reach the nodes (docs/reference/unit-reports.md). */
+export { adoptionsOf, noReplicas, type Fleet } from './adoptions.js'
 export { ReportIntake } from './reports/intake.js'
 export { reportTickMs } from './reports/listening.js'
 export { NodeReports } from './node-reports.js'

@@ -1,11 +1,11 @@
 /** Limits of the reports that a node or an edge takes. See docs/reference/limits.md#reports-of-replicas. */
 
 /** Reported replicas per second and signer, at a node. Exceeded: `RATE_LIMITED`. */
-export const nodeUnitsPerSecond = 25_000
+export const nodeReplicasPerSecond = 25_000
 /** The same at an edge. Exceeded: `RATE_LIMITED`. */
-export const edgeUnitsPerSecond = 200_000
+export const edgeReplicasPerSecond = 200_000
 /** What a report itself counts as in these rates. Exceeded: it is always added. */
-export const reportCostUnits = 20
+export const reportCostReplicas = 20
 /** How far a reported revision can be ahead of the server's. Exceeded: `BODY_INVALID`. Unlisted. */
 // A timestamp in its place would apply every future change.
 export const revisionsAheadMax = 1_000_000
@@ -18,7 +18,7 @@ export const relayedMax = 40_000
 export const unreportingMax = 10_000
 /** Changes and paths in one `Config.Adoption`. Exceeded: `INPUT_INVALID`. */
 export const adoptionsMax = 100
-/** Time for which units lack a change while none of them takes it. Exceeded: the cluster is degraded. Unlisted. */
+/** Time for which replicas lack a change while none of them takes it. Exceeded: the cluster is degraded. Unlisted. */
 export const behindMsMax = 60_000
 /** Time for which replicas of a recent change fail or are silent. Exceeded: `status` names the change. */
 export const unwellMsMax = 5000
@@ -28,7 +28,7 @@ export const recentChangeMsMax = 60 * 60 * 1000
 export const ongoingIncidentsMax = 20
 
 // Users do not meet the rest.
-/** Units that fail this soon after a recovery had not recovered. */
+/** Replicas that fail this soon after a recovery had not recovered. */
 export const relapseMs = 60_000
 /** Reports that wait to be passed to one node, or to be verified. */
 export const waitingReportBytesMax = 2 * 1024 * 1024

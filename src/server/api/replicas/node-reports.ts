@@ -1,10 +1,10 @@
-/** What one node hears of units: from its clients, from its own relay, and from the other nodes. */
+/** What one node hears of replicas: from its clients, from its own relay, and from the other nodes. */
 import type { Id, ReportBody } from '../../../core/approval/index.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
 import { timeSlices } from '../../../base/time-slices.js'
-import { TurnTimes, type KnownUnit, type Taken } from '../../../domain/rollouts/index.js'
+import { TurnTimes, type KnownReplica, type Taken } from '../../../domain/rollouts/index.js'
 import type { Clock, PassedReports, PeerReports, PresentState } from '../../node/ports/index.js'
 import type { Envelope, Signer } from '../../../core/signing/index.js'
 import type { KnownSimulation, TrialProgram } from '../../../wire/index.js'
@@ -39,7 +39,7 @@ export interface NodeReportsOptions extends Pick<
 /** One frame in this time, of about this size, leaves the stream to a peer free for Raft's messages. */
 const frameEveryMs = 25
 const frameBytes = 64 * 1024
-/** The registry takes a peer's units for unknown, and not silent, if it is not heard this often. */
+/** The registry takes a peer's replicas for unknown, and not silent, if it is not heard this often. */
 const heartbeatMs = 2 * reportTickMs
 const surveyEveryMs = 2000
 
@@ -122,7 +122,7 @@ export class NodeReports implements Fleet {
     options.peers.listen(this.#received.bind(this))
   }
 
-  units(): Steps<readonly KnownUnit[]> {
+  units(): Steps<readonly KnownReplica[]> {
     return this.#listening.registry.units()
   }
 
@@ -146,10 +146,10 @@ export class NodeReports implements Fleet {
     return this.#survey.all
   }
 
-  async stragglers(units: readonly KnownUnit[]): Promise<number> {
-    if (units.length === 0) return 0
+  async stragglers(replicas: readonly KnownReplica[]): Promise<number> {
+    if (replicas.length === 0) return 0
     const changes = await timeSlices.run(paced(this.#options.deliveries))
-    return (await timeSlices.run(findStragglers(this, units, changes))).stragglers.size
+    return (await timeSlices.run(findStragglers(this, replicas, changes))).stragglers.size
   }
 
   /** Call it every `reportTickMs`. Never rejects. */
@@ -201,11 +201,11 @@ export class NodeReports implements Fleet {
   #keep(body: ReportBody, envelope: Envelope, through: string | null): Taken {
     const nowMs = this.#listening.now()
     const taken = this.#listening.registry.take(body, nowMs, through)
-    // The other node has taken it, so the clocks of the nodes differ, and the unit is not silent.
+    // The other node has taken it, so the clocks of the nodes differ, and the replica is not silent.
     if (taken === 'untimely' && through !== null)
       this.#listening.registry.missed(body.person, nowMs)
     if (taken === 'taken')
-      for (const unit of body.units) this.turnTimes.hear(body.person, unit, nowMs)
+      for (const replica of body.units) this.turnTimes.hear(body.person, replica, nowMs)
     if (taken === 'taken' || taken === 'full') this.review?.hear(body)
     if (through !== null || (taken !== 'taken' && taken !== 'full')) return taken
     for (const peer of this.#options.peers.ids()) {
@@ -266,7 +266,7 @@ export class NodeReports implements Fleet {
     if (outgoing.reports.length > 0) this.#flushSoon()
   }
 
-  /** A frame that is dropped here does not count as heard, so its units do not fall silent. */
+  /** A frame that is dropped here does not count as heard, so its replicas do not fall silent. */
   #received(from: string, passed: PassedReports): void {
     if (passed.readers ?? passed.guests)
       this.#survey.heard(from, passed.readers ?? [], passed.guests ?? [])
@@ -278,7 +278,7 @@ export class NodeReports implements Fleet {
     this.#incoming = this.#incoming.then(async () => {
       for (const envelope of passed.envelopes) {
         if (timeSlices.isSpent(envelope.body.length)) await timeSlices.next()
-        // The intake counts a refusal, and the unit has had its answer from the other node.
+        // The intake counts a refusal, and the replica has had its answer from the other node.
         await this.intake.signed(envelope, from).catch(() => undefined)
       }
       this.#incomingBytes -= bytes

@@ -1,4 +1,4 @@
-/** Answers the units that ask for their turn. Many ask at once, so they share one list of units and one queue. */
+/** Answers the replicas that ask for their turn. Many ask at once, so they share one list of replicas and one queue. */
 import {
   appliedByDefault,
   epochStartIndex,
@@ -22,8 +22,8 @@ import {
   Reach,
   serviceOf,
   turnAt,
-  type KnownUnit,
-  type LeftOut,
+  type KnownReplica,
+  type LeftOutChanges,
   type Queue,
   type QueuedChange,
   type Turn,
@@ -33,11 +33,11 @@ import type { PresentState } from '../../node/ports/index.js'
 import type { DeliveredChange, MachineReads } from '../../../domain/queries/index.js'
 import { reachOf, type Fleet } from './adoptions.js'
 
-/** A list of units is used for this long, or for this many times as long as it took to make. */
+/** A list of replicas is used for this long, or for this many times as long as it took to make. */
 const kept = { msMin: 50, times: 4 }
-/** Units with other keys may lie, so each of the first few can hold a unit up only for this long. */
+/** Replicas with other keys may lie, so each of the first few can hold a replica up only for this long. */
 const strangers = { eachMs: 30_000, countMax: 4 }
-/** A node that lacks the unit's values for longer than this sends it to another. */
+/** A node that lacks the replica's values for longer than this sends it to another. */
 const laggingMs = 500
 
 export interface DeliveryReads extends Pick<MachineReads, 'deliveredWith'> {
@@ -45,7 +45,7 @@ export interface DeliveryReads extends Pick<MachineReads, 'deliveredWith'> {
 }
 
 interface TurnQueuesOptions {
-  /** Without it, no unit learns what its replicas leave out. */
+  /** Without it, no replica learns what the others leave out. */
   readonly reads?: DeliveryReads
   readonly fleet: Pick<Fleet, 'units' | 'isComplete' | 'listensSince' | 'deliveries' | 'findings'>
   readonly present: Pick<PresentState, 'get' | 'revision'>
@@ -56,10 +56,10 @@ interface TurnQueuesOptions {
 type Change = QueuedChange & Pick<DeliveredChange, 'reports'>
 
 interface Listed {
-  readonly byName: ReadonlyMap<string, readonly KnownUnit[]>
-  readonly byService: ReadonlyMap<string, readonly KnownUnit[]>
+  readonly byName: ReadonlyMap<string, readonly KnownReplica[]>
+  readonly byService: ReadonlyMap<string, readonly KnownReplica[]>
   readonly queues: Map<string, Promise<Queue & { readonly isOwn: boolean }>>
-  readonly leftOut: Map<string, Promise<LeftOut>>
+  readonly leftOut: Map<string, Promise<LeftOutChanges>>
   readonly atMs: number
   readonly tookMs: number
 }
@@ -92,7 +92,7 @@ export class TurnQueues {
       )
     }
     const restoredAt = epochStartIndex(revision)
-    // Restored nodes know no unit at first. One that took itself for the only one would not announce its turn.
+    // Restored nodes know no replica at first. One that took itself for the only one would not announce its turn.
     if (running > 0 && running < restoredAt && waitedMs < announcedMs)
       return { state: 'wait', askAgainMs: 500 }
     const changes = [
@@ -112,7 +112,7 @@ export class TurnQueues {
     )
     const own = named.find(({ signer, person }) => signer === person || signer === question.relay)
     const isUnannounced = own?.problem?.kind === 'failing' && own.turn?.state !== 'waiting'
-    // Until its latest report arrives, a unit has no place, or the one that it has just used.
+    // Until its latest report arrives, a replica has no place, or the one that it has just used.
     if (
       own === undefined ||
       own.revision < running ||
@@ -128,9 +128,9 @@ export class TurnQueues {
       listed.queues.get(queueKey) ?? timeSlices.run(this.#queueOf(own, listed, changes))
     listed.queues.set(queueKey, making)
     const queue = await making
-    // A unit that has gone ahead no longer has a place, so the harmed ones are counted too.
+    // A replica that has gone ahead no longer has a place, so the harmed ones are counted too.
     const { position = 0, lacks = [] } = queue.places.get(key) ?? {}
-    // A rollout that has not reached this unit, or that it runs already, does not slow down its other changes.
+    // A rollout that has not reached this replica, or that it runs already, does not slow down its other changes.
     if (
       question.isInPlace &&
       lacks.every((one) => !isGradual(one) && one.reach.change.delivery.changeId !== '')
@@ -143,11 +143,11 @@ export class TurnQueues {
     return !queue.isOwn && turn.state === 'stopped' ? { ...turn, state: 'wait' } : turn
   }
 
-  async #leftOut({ person, relay, reads }: TurnQuestion): Promise<LeftOut> {
+  async #leftOut({ person, relay, reads }: TurnQuestion): Promise<LeftOutChanges> {
     const { reads: past, timeSlices } = this.#options
     const { byService, leftOut } = await this.#list()
     const paths = reads.join()
-    function* find(): Steps<LeftOut> {
+    function* find(): Steps<LeftOutChanges> {
       const services = yield* filterInSteps(byService.values(), ([one]) => one?.person === person)
       const replicas = yield* filterInSteps(
         services.flat(),
@@ -198,9 +198,9 @@ export class TurnQueues {
     if (listed !== undefined && Math.abs(beganMs - listed.atMs) < keptMs) return listed
     function* list(): Steps<Listed> {
       const all = yield* fleet.units()
-      const units = yield* filterInSteps(all, ({ presence }) => presence !== 'unreporting')
-      const byName = yield* groupInSteps(units, queueKeyOf)
-      const byService = yield* groupInSteps(units, serviceOf)
+      const replicas = yield* filterInSteps(all, ({ presence }) => presence !== 'unreporting')
+      const byName = yield* groupInSteps(replicas, queueKeyOf)
+      const byService = yield* groupInSteps(replicas, serviceOf)
       const atMs = clock.wallMs()
       return {
         byName,
@@ -215,9 +215,9 @@ export class TurnQueues {
     return (this.#listed = await this.#listing)
   }
 
-  /** A unit that is alone under its key queues with others like it, because each replica may have a key of its own. */
+  /** A replica that is alone under its key queues with others like it, because each replica may have a key of its own. */
   *#queueOf(
-    own: KnownUnit,
+    own: KnownReplica,
     { byService }: Listed,
     changes: readonly Change[],
   ): Steps<Queue & { readonly isOwn: boolean }> {
@@ -229,28 +229,29 @@ export class TurnQueues {
     }
     const alike = yield* filterInSteps(
       byService.values(),
-      (units) =>
-        units === claimed || (units.length === 1 && units[0]?.reads.join() === own.reads.join()),
+      (replicas) =>
+        replicas === claimed ||
+        (replicas.length === 1 && replicas[0]?.reads.join() === own.reads.join()),
     )
-    const units = alike.flat()
-    return { ...(yield* queueOf(units, units.length > 1 ? changes : [])), isOwn: false }
+    const replicas = alike.flat()
+    return { ...(yield* queueOf(replicas, replicas.length > 1 ? changes : [])), isOwn: false }
   }
 
-  /** Any key can claim to be a relay, so only the unit's own and those that a rule names can hold it for good. */
+  /** Any key can claim to be a relay, so only the replica's own and those that a rule names can hold it for good. */
   *#believed(
-    units: readonly KnownUnit[],
-    own: KnownUnit,
+    replicas: readonly KnownReplica[],
+    own: KnownReplica,
     changes: readonly Change[],
-  ): Steps<readonly KnownUnit[]> {
+  ): Steps<readonly KnownReplica[]> {
     const terms = changes.at(-1)?.reports
     const counts = terms ? countingReporters(this.#options.present, terms) : () => false
-    const relays = (yield* distinctReporters(units)).filter(counts).map(({ signer }) => signer)
+    const relays = (yield* distinctReporters(replicas)).filter(counts).map(({ signer }) => signer)
     const signers = new Set([own.person, own.signer, ...relays])
-    return yield* filterInSteps(units, ({ signer }) => signers.has(signer))
+    return yield* filterInSteps(replicas, ({ signer }) => signers.has(signer))
   }
 
-  /** Returns a stand-in for a change that units still wait for, although it is no longer among the latest. */
-  *#forgotten(service: readonly KnownUnit[]): Steps<readonly QueuedChange[]> {
+  /** Returns a stand-in for a change that replicas still wait for, although it is no longer among the latest. */
+  *#forgotten(service: readonly KnownReplica[]): Steps<readonly QueuedChange[]> {
     const finished = (yield* paced(this.#options.fleet.deliveries)).filter(
       ({ delivery: { moves, stages }, rollback }) =>
         !rollback && moves.length >= (stages?.length ?? 1),
@@ -258,7 +259,7 @@ export class TurnQueues {
     const oldest = finished.length === 0 ? 0 : minOf(finished.map(lastStepOf))
     const [waiting] = yield* filterInSteps(
       service,
-      (unit) => (unit.turn?.revision ?? oldest) < oldest,
+      (replica) => (replica.turn?.revision ?? oldest) < oldest,
     )
     if (waiting === undefined) return []
     const delivery = { changeId: '', moves: [{ index: waiting.turn?.revision ?? 0 }] }
@@ -266,7 +267,7 @@ export class TurnQueues {
   }
 }
 
-/** Nobody has approved the older values as a change, or can roll them back. So they stop at the first unit that they harm. */
+/** Nobody has approved the older values as a change, or can roll them back. So they stop at the first replica that they harm. */
 function restoreAsChange(index: Revision, paths: readonly string[]): Change {
   const delivery = { changeId: restoreId, moves: [{ index }] }
   return { reach: new Reach({ delivery, paths, isRestore: true }), applied: 100 }

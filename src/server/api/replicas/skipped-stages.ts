@@ -16,7 +16,7 @@ import { filterInSteps } from '../../../base/lists-in-steps.js'
 import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
 import { Reach } from '../../../domain/rollouts/index.js'
-import type { UnitsPort } from '../../node/ports/index.js'
+import type { ReplicasPort } from '../../node/ports/index.js'
 import type { ChangeView, MachineReads } from '../../../domain/queries/index.js'
 import { payloadWord, type Envelope } from '../../../core/signing/index.js'
 import type { Command } from '../../../core/state-machine/index.js'
@@ -28,7 +28,7 @@ export type SkippedStagesReads = Pick<
   'skippedStages' | 'isInEmptyScope' | 'isUnread' | 'preview'
 >
 
-type Fleet = Pick<UnitsPort, 'units'> & { hasUnits(): boolean }
+type Fleet = Pick<ReplicasPort, 'units'> & { hasUnits(): boolean }
 
 const basePrefix = '"base":[{"modRevision":'
 const pathField = ',"path":"'
@@ -42,7 +42,7 @@ export class SkippedStagesCheck implements SubmitCheck {
     this.#reads = reads
   }
 
-  /** Returns null for all that the state machine refuses, so only somebody who may propose learns about the units. */
+  /** Returns null for all that the state machine refuses, so only somebody who may propose learns about the replicas. */
   *refusalOf(command: Command, tier: Tier): Steps<Refusal | null> {
     if (command.kind !== 'submit' || !this.mayApply(command)) return null
     const { result, rules } = yield* paced(() => this.#reads.preview(command))
@@ -62,7 +62,7 @@ export class SkippedStagesCheck implements SubmitCheck {
     })
   }
 
-  /** Units may start, or first be heard, while the change waits for its approvals. */
+  /** Replicas may start, or first be heard, while the change waits for its approvals. */
   *warningsAbout(
     {
       envelope,
@@ -99,12 +99,13 @@ export class SkippedStagesCheck implements SubmitCheck {
   *#isRead({ ops }: ProposeBody, folder: string | undefined): Steps<boolean> {
     const paths = ops.map(({ path }) => path)
     const reach = new Reach({ delivery: { changeId: '', moves: [] }, paths })
-    const running = yield* filterInSteps(yield* this.#fleet.units(), (unit) => {
-      if (unit.presence === 'left' || unit.isReplaced || !reach.isReadBy(unit)) return false
+    const running = yield* filterInSteps(yield* this.#fleet.units(), (replica) => {
+      if (replica.presence === 'left' || replica.isReplaced || !reach.isReadBy(replica))
+        return false
       // A reader without reports does not say whether it runs. If it reads only this folder, it has nothing to run with.
-      if (unit.presence === 'unreporting')
-        return folder === undefined || unit.reads.some((one) => !isWithin([folder], one))
-      return unit.revision > 0 && unit.isWaiting !== true
+      if (replica.presence === 'unreporting')
+        return folder === undefined || replica.reads.some((one) => !isWithin([folder], one))
+      return replica.revision > 0 && replica.isWaiting !== true
     })
     return running.length > 0
   }

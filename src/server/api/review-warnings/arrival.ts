@@ -1,4 +1,4 @@
-/** Tells those who are about to make a choice how long it will take to reach all units. */
+/** Tells those who are about to make a choice how long it will take to reach all replicas. */
 import type { Path } from '../../../core/approval/index.js'
 import { filterInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
@@ -16,11 +16,12 @@ export function* arrivalAt(
   const reach = new Reach({ delivery: { changeId: '', moves: [] }, paths })
   const readers = yield* filterInSteps(
     yield* port.units(),
-    (unit) => unit.presence !== 'left' && unit.isReplaced !== true && reach.isReadBy(unit),
+    (replica) =>
+      replica.presence !== 'left' && replica.isReplaced !== true && reach.isReadBy(replica),
   )
   const doubt = port.isComplete() ? [] : ['This node may not have heard of all replicas yet.']
   // The page would move its buttons with each turn, so only a preview says this.
-  if (isPreview && readers.some((unit) => unit.turn !== undefined))
+  if (isPreview && readers.some((replica) => replica.turn !== undefined))
     doubt.push('The rolling restart for an earlier change is not over, which can delay it.')
   return { arrival: [...(yield* explainArrival(readers, port.turnTimes.msOf, paths)), ...doubt] }
 }

@@ -2,7 +2,7 @@
 import {
   combineReports,
   isSystemPath,
-  unitReportsTrigger,
+  replicaReportsTrigger,
   type Path,
   type ProposeBody,
 } from '../../../core/approval/index.js'
@@ -33,18 +33,21 @@ export function* forecastOf(
   const paths = body.ops.map(({ path }) => path).filter((one) => !isSystemPath(one) && maySee(one))
   if (paths.length === 0) return {}
   const reach = new Reach({ delivery: { changeId: '', moves: [] }, paths })
-  const running = yield* filterInSteps(yield* port.units(), (unit) => {
-    const isGone = unit.isReplaced === true || unit.problem?.kind === 'silent'
+  const running = yield* filterInSteps(yield* port.units(), (replica) => {
+    const isGone = replica.isReplaced === true || replica.problem?.kind === 'silent'
     return (
-      unit.presence === 'reporting' && !isGone && reach.isReadBy(unit) && unit.reads.every(maySee)
+      replica.presence === 'reporting' &&
+      !isGone &&
+      reach.isReadBy(replica) &&
+      replica.reads.every(maySee)
     )
   })
   const { reports = { from: [] } } = combineReports(terms.rules)
   const counted = (yield* distinctReporters(running)).filter(countingReporters(now(), reports))
   const keys = new Set(counted.map(({ signer, person }) => `${signer} ${person}`))
   const readers = yield* filterInSteps(running, (one) => keys.has(`${one.signer} ${one.person}`))
-  const forecast = yield* forecastFor(plannedOf(body, terms), readers, (unit) =>
-    findings.requestsPerSecond(unit),
+  const forecast = yield* forecastFor(plannedOf(body, terms), readers, (replica) =>
+    findings.requestsPerSecond(replica),
   )
   return definedFields({ forecast })
 }
@@ -52,7 +55,7 @@ export function* forecastOf(
 function plannedOf(body: ProposeBody, terms: Terms): PlannedChange {
   const hasMetrics =
     terms.rules.some(({ rule }) => (rule.bake?.watch ?? []).length > 0) ||
-    (terms.wayBack?.triggers ?? []).some((name) => name !== unitReportsTrigger)
+    (terms.wayBack?.triggers ?? []).some((name) => name !== replicaReportsTrigger)
   return { stages: body.stages ?? [], limit: limitOf(body, terms), hasMetrics }
 }
 
@@ -64,6 +67,6 @@ function limitOf(
   if (kind === 'emergency' || standing !== undefined || setsSecret) return 'protected'
   if (combineReports(rules).reports === undefined) return 'no-reports'
   const canRollBack =
-    rollback?.state === 'planned' && rollback.triggers.includes(unitReportsTrigger)
+    rollback?.state === 'planned' && rollback.triggers.includes(replicaReportsTrigger)
   return canRollBack ? undefined : 'no-rollback'
 }

@@ -1,4 +1,4 @@
-/** Warns of what has happened since a retirement or a rename was proposed: units have started, or a part has ended. */
+/** Warns of what has happened since a retirement or a rename was proposed: replicas have started, or a part has ended. */
 import {
   documentIn,
   documentPutBy,
@@ -12,12 +12,12 @@ import { filterInSteps } from '../../../base/lists-in-steps.js'
 import { shortId } from '../../../base/short-id.js'
 import type { Steps } from '../../../base/steps.js'
 import { counted } from '../../../base/wording.js'
-import { Reach, type KnownUnit } from '../../../domain/rollouts/index.js'
-import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
+import { Reach, type KnownReplica } from '../../../domain/rollouts/index.js'
+import type { ConfigReads, ReplicasPort } from '../../node/ports/index.js'
 
 export function* warnOfPart(
   now: () => ConfigReads,
-  port: Pick<UnitsPort, 'units'>,
+  port: Pick<ReplicasPort, 'units'>,
   body: ProposeBody,
 ): Steps<readonly string[]> {
   const ended = partOf(body.changeId)?.all.find((id) => {
@@ -27,7 +27,7 @@ export function* warnOfPart(
   const isCutOff = cutOffBy(now, body)
   const { length: count } = yield* filterInSteps(
     yield* port.units(),
-    (unit) => isRunning(unit) && isCutOff(unit),
+    (replica) => isRunning(replica) && isCutOff(replica),
   )
   const when =
     body.activate === 'manual'
@@ -45,7 +45,7 @@ export function* warnOfPart(
   ]
 }
 
-function isRunning({ presence, isReplaced, problem }: KnownUnit): boolean {
+function isRunning({ presence, isReplaced, problem }: KnownReplica): boolean {
   return (
     presence !== 'left' &&
     isReplaced !== true &&
@@ -54,8 +54,11 @@ function isRunning({ presence, isReplaced, problem }: KnownUnit): boolean {
   )
 }
 
-/** The units of a service are counted for the part that removes it, and other readers for the part that deletes. */
-function cutOffBy(now: () => ConfigReads, { ops }: ProposeBody): (unit: KnownUnit) => boolean {
+/** The replicas of a service are counted for the part that removes it, and other readers for the part that deletes. */
+function cutOffBy(
+  now: () => ConfigReads,
+  { ops }: ProposeBody,
+): (replica: KnownReplica) => boolean {
   const removed = ops.flatMap((op) => {
     const person = documentPutBy('person', op)
     return person?.status === 'removed' ? person.id : []
@@ -68,5 +71,6 @@ function cutOffBy(now: () => ConfigReads, { ops }: ProposeBody): (unit: KnownUni
     const person = documentIn('person', now().get(`/sys/people/${id}`))
     return person !== undefined && serviceScopeOf(person) !== undefined
   }
-  return (unit) => removed.includes(unit.person) || (reach.isReadBy(unit) && !hasScope(unit.person))
+  return (replica) =>
+    removed.includes(replica.person) || (reach.isReadBy(replica) && !hasScope(replica.person))
 }

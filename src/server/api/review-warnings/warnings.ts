@@ -1,4 +1,4 @@
-/** Adds what this node has heard of units and readers to the views that people read before they sign. */
+/** Adds what this node has heard of replicas and readers to the views that people read before they sign. */
 import {
   combineReports,
   partOf,
@@ -133,10 +133,12 @@ function* warnOfStages(
   if (stages.length < 2 || !port.isComplete()) return []
   const { reports } = combineReports(rules)
   const reach = new Reach({ delivery: { changeId: '', moves: [] }, paths })
-  const present = yield* filterInSteps(yield* port.units(), (unit) => {
+  const present = yield* filterInSteps(yield* port.units(), (replica) => {
     const isGone =
-      unit.presence === 'left' || unit.isReplaced === true || unit.problem?.kind === 'silent'
-    return !isGone && reach.isReadBy(unit)
+      replica.presence === 'left' ||
+      replica.isReplaced === true ||
+      replica.problem?.kind === 'silent'
+    return !isGone && reach.isReadBy(replica)
   })
   const selectsNobody = reports && present.length === 0 && stages.every((one) => 'share' in one)
   if (selectsNobody === true && port.skippedStages?.isUnread(paths) === true) return []

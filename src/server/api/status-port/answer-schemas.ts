@@ -22,11 +22,11 @@ import {
   orNull,
   text,
   texts,
-  type Fields,
+  type SchemaFields,
 } from '../http/index.js'
-import type { ChangeRow, RelatedAnswer, SearchAnswer } from './changes/changes-view.js'
+import type { ListedChangeRow, RelatedAnswer, SearchAnswer } from './changes/changes-view.js'
 import type { DeploymentsAnswer } from './changes/deployments-view.js'
-import type { IncidentAnswer, IncidentSignals, RollbacksAnswer } from './incidents/incident-view.js'
+import type { IncidentAnswer, IncidentMetrics, RollbacksAnswer } from './incidents/incident-view.js'
 import type { FreezeRow, FreezesAnswer, TimelineAnswer } from './incidents/timeline-view.js'
 import type { WaitingAnswer, WaitingList, WaitingRow } from './changes/waiting-view.js'
 
@@ -36,7 +36,7 @@ const revision = explained(integer, 'The index at which this was read.')
 const moment = explained(number, 'Milliseconds since the Unix epoch.')
 const cursor = explained(orNull(text), 'Pass it as `cursor`. A short page is not the end: null is.')
 
-const change: Fields<ChangeRow> = {
+const change: SchemaFields<ListedChangeRow> = {
   changeId: text,
   kind: text,
   state: text,
@@ -63,17 +63,17 @@ const change: Fields<ChangeRow> = {
   end: orNull(anyObject),
   approvedBy: texts,
   rejectedBy: texts,
-  missing: listOf(objectOf<ChangeRow['missing'][number]>({ group: text, candidates: texts })),
+  missing: listOf(objectOf<ListedChangeRow['missing'][number]>({ group: text, candidates: texts })),
   ratification: orNull(anyObject),
   checks: objects,
   trials: optional(objects),
   risk: orNull(anyObject),
   hasOnlySecrets: optional(boolean),
-  reason: orNull(objectOf<NonNullable<ChangeRow['reason']>>({ code: text, message: text })),
+  reason: orNull(objectOf<NonNullable<ListedChangeRow['reason']>>({ code: text, message: text })),
 }
 
 export const searchAnswer = objectOf<SearchAnswer>({
-  changes: listOf(objectOf<ChangeRow>(change, 'Change')),
+  changes: listOf(objectOf<ListedChangeRow>(change, 'Change')),
   next: cursor,
   searched: integer,
   revision,
@@ -187,7 +187,7 @@ const freeze = objectOf<FreezeRow>(
   'Freeze',
 )
 
-const freezes: Fields<FreezesAnswer> = { freezes: listOf(freeze), nowMs: moment }
+const freezes: SchemaFields<FreezesAnswer> = { freezes: listOf(freeze), nowMs: moment }
 
 export const freezesAnswer = objectOf<FreezesAnswer>(freezes)
 
@@ -206,7 +206,7 @@ export const timelineAnswer = objectOf<TimelineAnswer>({
   revision,
 })
 
-const incident: Fields<IncidentSummary> = {
+const incident: SchemaFields<IncidentSummary> = {
   changeId: text,
   title: text,
   state: text,
@@ -250,7 +250,7 @@ export const oneIncidentAnswer = objectOf({
   revision,
 })
 
-export const incidentSignalsAnswer = objectOf<IncidentSignals>({
+export const incidentMetricsAnswer = objectOf<IncidentMetrics>({
   nodeId: text,
   from: moment,
   to: moment,
@@ -277,7 +277,7 @@ export const adoptionAnswer = objectOf<Adoption>({
   requests: optional(objects),
 })
 
-const service: Fields<ServiceRow> = { name: text, health: text, cells: objects }
+const service: SchemaFields<ServiceRow> = { name: text, health: text, cells: objects }
 
 export const servicesAnswer = objectOf<WithRevision<ServiceList>>({
   environments: texts,

@@ -85,7 +85,7 @@ export const operations = {
   incidentSignals: reading(
     'getIncidentMetrics',
     'Read what this node measured around an incident',
-    answers.incidentSignalsAnswer,
+    answers.incidentMetricsAnswer,
   ),
   adoption: reading('getAdoption', 'Count the replicas that run a change', answers.adoptionAnswer),
   services: reading('listServices', 'List the services', answers.servicesAnswer),

@@ -8,9 +8,9 @@ import type {
   ChangeFilter,
   ConfigReads,
   ResponsePort,
-  SignalsPort,
+  MetricsPort,
 } from '../../node/ports/index.js'
-import { servesLogToAll, type NodeReads } from '../access/index.js'
+import { servesLogToAll, type AccessReads } from '../access/index.js'
 import { answerIncidents } from '../answers/index.js'
 import {
   addProbes,
@@ -29,13 +29,13 @@ import { changeFilters, statesIn } from './changes/change-filters.js'
 import { changesView, type ChangesView } from './changes/changes-view.js'
 import { addSourceRoute } from './export-route.js'
 import { addFindRoutes, findRoutes } from './changes/find-routes.js'
-import { incidentAnswer, signalsAround } from './incidents/incident-view.js'
+import { incidentAnswer, metricsAround } from './incidents/incident-view.js'
 import { joinRoutes } from './people/join-routes.js'
 import type { LiveStreams } from './page/live-streams.js'
-import type { Metrics } from '../metrics/index.js'
+import type { OwnMetrics } from '../metrics/index.js'
 import { operations } from './operations.js'
 import type { ReaderOf } from './page/page-reader.js'
-import { statusView, type StatusView } from './status-view.js'
+import { statusView, type HttpStatusView } from './status-view.js'
 import { timelineRoutes } from './incidents/timeline-routes.js'
 
 const prefix = '/tlog/'
@@ -142,7 +142,7 @@ function missingResource(path: string, entriesFrom: number): CountersignError {
 
 interface RouteParts {
   /** The node, restricted to what an anonymous reader may see. */
-  readonly node: NodeReads
+  readonly node: AccessReads
   readonly readerOf: ReaderOf
   /** Throws if `/config` would refuse this caller, because a receipt shows values. */
   readonly admitToReceipt: (request: FastifyRequest, changeId: string) => void
@@ -150,11 +150,11 @@ interface RouteParts {
   readonly admitToLog: (request: FastifyRequest) => void
   /** The node's setting, by which caches may keep the entries. */
   readonly isLogOpen: boolean
-  readonly signals: SignalsPort | undefined
+  readonly signals: MetricsPort | undefined
   readonly maintenance?: Maintenance | undefined
   readonly units?: Fleet | undefined
   readonly response: ResponsePort | undefined
-  readonly metrics: Metrics
+  readonly metrics: OwnMetrics
   readonly live: LiveStreams
   readonly clock: () => ViewClock
 }
@@ -312,7 +312,7 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
   })
 }
 
-function explainNotReady({ node, verdict }: StatusView): CountersignError {
+function explainNotReady({ node, verdict }: HttpStatusView): CountersignError {
   const outage = verdict.state === 'unavailable' ? verdict.reasons[0] : undefined
   const own = node.isolated ? 'It is isolated.' : 'It is still catching up.'
   const message = `The node is not ready. ${outage ? `${outage.text} ${outage.detail}` : own}`
@@ -352,7 +352,7 @@ function addIncidentRoutes(
       const { changeId } = request.params
       const { nowMs } = clock()
       const { value } = await readInSlices(node, readFor(reply), (now: () => ConfigReads) =>
-        signalsAround(now, signals, { changeId, nowMs }),
+        metricsAround(now, signals, { changeId, nowMs }),
       )
       return { nodeId: node.status().nodeId, ...found(changeId, value) }
     },
@@ -360,7 +360,7 @@ function addIncidentRoutes(
 }
 
 async function readChanges(
-  node: NodeReads,
+  node: AccessReads,
   filter: ChangeFilter,
   reply: FastifyReply,
 ): Promise<ChangesView> {
@@ -370,6 +370,6 @@ async function readChanges(
   return { ...value, revision }
 }
 
-function filterOf(node: NodeReads, { state, id, ...rest }: ChangesQuery): ChangeFilter {
+function filterOf(node: AccessReads, { state, id, ...rest }: ChangesQuery): ChangeFilter {
   return { ...rest, ...statesIn(node, state), ...(id !== undefined && { idPrefix: id }) }
 }

@@ -7,7 +7,7 @@ import type { ConfigCallers } from '../../node/config/index.js'
 import type {
   NodePort,
   ResponsePort,
-  SignalsPort,
+  MetricsPort,
   Tracing,
   WebhookFacts,
 } from '../../node/ports/index.js'
@@ -40,14 +40,14 @@ import {
 } from '../http/index.js'
 import type { Logins } from '../login/index.js'
 import type { Maintenance } from '../cluster-health/index.js'
-import { noUnits, type NodeReports } from '../replicas/index.js'
+import { noReplicas, type NodeReports } from '../replicas/index.js'
 import { addAdoptionRoute } from './changes/adoption-route.js'
 import { addCatchUp } from './page/catch-up.js'
 import { addExampleRoute } from './page/example-route.js'
 import { addDeploymentsRoute } from './changes/find-routes.js'
 import { addJoinRoutes, type JoinPort } from './people/join-routes.js'
 import { liveStreams } from './page/live-streams.js'
-import { OtherNodes, touchedBy, type AskNode } from './page/live.js'
+import { OtherNodes, touchedBy, type AskOtherNode } from './page/live.js'
 import { addLoginRoutes, sessionIn } from './people/login-routes.js'
 import { createMetrics } from '../metrics/index.js'
 import { openPagePort, refuseUnlessPrivate, type PagePortOptions } from './page/page-port.js'
@@ -67,10 +67,10 @@ export interface StatusOptions {
   /** The key files of an example cluster's people, by person. Only a server on loopback gives them to its page. */
   readonly exampleKeys?: ReadonlyMap<string, string>
   /** Absent if the node collects no signals (metrics of the services that use the configuration). */
-  readonly signals?: SignalsPort
+  readonly signals?: MetricsPort
   readonly response?: ResponsePort
   readonly maintenance?: Maintenance
-  /** If absent, the port takes no reports of units. */
+  /** If absent, the port takes no reports of replicas. */
   readonly units?: NodeReports
   readonly webhooks?: () => readonly WebhookFacts[]
   /** Authentication and rate limits, shared by all ports of the process. If absent, this port creates its own. */
@@ -92,7 +92,7 @@ export interface StatusOptions {
   /** A second port, for browsers on other machines. */
   readonly page?: PagePortOptions
   /** Fetches the status of another node. If absent, the page shows only this node. */
-  readonly askNode?: AskNode
+  readonly askNode?: AskOtherNode
   readonly logger?: StatusLog
   readonly tracing?: Tracing
   /** Defaults to {@link connectionsMax}. Lower if the process's open file limit is low. */
@@ -196,10 +196,10 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   const sessionOf = (request: FastifyRequest) => logins && sessionIn(request, logins)
   const readers = { callers: admitted, of: pageReaders(options.node, callers, admitted, sessionOf) }
   addLoginRoutes(server, logins, (request) => readers.of(request).node.refuseOutsider())
-  addChangeRoute(server, readers, options.units ?? noUnits, options.wallMs ?? Date.now)
-  addAdoptionRoute(server, readers, options.units ?? noUnits)
+  addChangeRoute(server, readers, options.units ?? noReplicas, options.wallMs ?? Date.now)
+  addAdoptionRoute(server, readers, options.units ?? noReplicas)
   addDeploymentsRoute(server, readers.of, readers.callers)
-  addServiceViewRoutes(server, readers, options.units ?? noUnits, clock)
+  addServiceViewRoutes(server, readers, options.units ?? noReplicas, clock)
   addStandingRoute(server, readers, clock)
   addTimelineRoutes(server, { readers, signals, clock })
   addValueRoutes(server, readers.of, readers.callers)

@@ -13,7 +13,7 @@ import {
   text,
   texts,
 } from '../http/index.js'
-import type { StatusView } from './status-view.js'
+import type { HttpStatusView } from './status-view.js'
 
 const verdict = objectOf<ClusterVerdict>(
   {
@@ -27,10 +27,10 @@ const verdict = objectOf<ClusterVerdict>(
   'Verdict',
 )
 
-export const nodeStatus = objectOf<StatusView>(
+export const nodeStatus = objectOf<HttpStatusView>(
   {
     verdict,
-    node: objectOf<StatusView['node']>({
+    node: objectOf<HttpStatusView['node']>({
       id: text,
       incarnation: text,
       version: text,
@@ -42,7 +42,7 @@ export const nodeStatus = objectOf<StatusView>(
       startedAtMs: number,
       nowMs: number,
     }),
-    cluster: objectOf<StatusView['cluster']>({
+    cluster: objectOf<HttpStatusView['cluster']>({
       id: text,
       name: text,
       featureLevel: integer,
@@ -54,16 +54,16 @@ export const nodeStatus = objectOf<StatusView>(
     role: text,
     term: integer,
     leader: orNull(
-      objectOf<NonNullable<StatusView['leader']>>({ id: text, clientAddress: orNull(text) }),
+      objectOf<NonNullable<HttpStatusView['leader']>>({ id: text, clientAddress: orNull(text) }),
     ),
-    indexes: objectOf<StatusView['indexes']>({
+    indexes: objectOf<HttpStatusView['indexes']>({
       first: integer,
       last: integer,
       durable: integer,
       commit: integer,
       applied: integer,
     }),
-    changes: objectOf<StatusView['changes']>({
+    changes: objectOf<HttpStatusView['changes']>({
       open: integer,
       byState: anyObject,
       ended: optional(integer),

@@ -6,10 +6,10 @@ import type {
   NodeStatus,
   ProposalsRefused,
   ResponseFacts,
-  SignalFacts,
+  MetricFacts,
 } from '../../node/ports/index.js'
 import type { OngoingIncident } from '../../../domain/queries/index.js'
-import { reportStatus, shownHealth, type ViewClock, type Watching } from '../reading/index.js'
+import { reportStatus, shownHealth, type ViewClock, type StatusSources } from '../reading/index.js'
 
 type RaftStatus = NodeStatus['raft']
 type Progress = RaftStatus['peers'][number]
@@ -21,7 +21,7 @@ type PassedOn = Pick<NodeStatus, 'snapshot' | 'log' | 'audit' | 'witnesses' | 'w
   Pick<NodeStatus['machine'], 'stateDigest' | 'unratified' | 'rollouts' | 'refusals'> &
   Pick<NodeStatus['machine'], 'noise' | 'lastNoiseIndex' | 'noiseAcknowledged'>
 
-export interface StatusView extends PassedOn {
+export interface HttpStatusView extends PassedOn {
   readonly verdict: ClusterVerdict
   readonly node: Pick<
     NodeStatus,
@@ -58,8 +58,8 @@ export interface StatusView extends PassedOn {
     /** The first index that is still in the log. */
     readonly first: number
   }
-  /** The signals that this node collects, ordered by name. */
-  readonly signals: readonly SignalFacts[]
+  /** The metrics that this node collects, ordered by name. */
+  readonly signals: readonly MetricFacts[]
   readonly maintenance: ReturnType<typeof reportStatus>['maintenance']
   readonly badSignals: ReturnType<typeof reportStatus>['badSignals']
   readonly ongoingIncidents: readonly OngoingIncident[]
@@ -120,8 +120,8 @@ type Replication = Pick<Progress, 'state' | 'matchIndex' | 'nextIndex' | 'votes'
 export function statusView(
   status: NodeStatus,
   clock: ViewClock,
-  watching: Watching = {},
-): StatusView {
+  watching: StatusSources = {},
+): HttpStatusView {
   const { raft, machine } = status
   const { signals, response } = watching
   const reported = reportStatus(status, clock, watching)

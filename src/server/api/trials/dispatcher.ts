@@ -1,4 +1,4 @@
-/** Hands the open changes to the units that try them, and tells readers whether a trial is coming. */
+/** Hands the open changes to the replicas that try them, and tells readers whether a trial is coming. */
 import {
   predates,
   serviceScopeOf,
@@ -15,7 +15,7 @@ import type { Clock, NodePort } from '../../node/ports/index.js'
 import type { ChangeView, MachineReads, TrialView } from '../../../domain/queries/index.js'
 import { sha256OfText } from '../../../core/signing/index.js'
 import type { LeaseAnswer, LeaseRequest, TrialProgram } from '../../../wire/index.js'
-import type { Caller } from '../reading/index.js'
+import type { AnsweredCaller } from '../reading/index.js'
 import { awaitedOf, dueTrials, isUnderWay, runnerOf } from './due.js'
 import { Leases } from './leases.js'
 import { gatherProgramsMs, longPollMs } from './limits.js'
@@ -45,15 +45,15 @@ export class TrialDispatcher {
     this.#open = new OpenTrials(options.reads, (service) => this.#waiting.wake(service))
   }
 
-  /** Answers a unit of an authenticated service. Throws NOT_LEADER, FEATURE_LEVEL, NOT_A_CHECKER or QUOTA_EXCEEDED. */
+  /** Answers a replica of an authenticated service. Throws NOT_LEADER, FEATURE_LEVEL, NOT_A_CHECKER or QUOTA_EXCEEDED. */
   async lease(
     service: Id,
     request: LeaseRequest,
-    caller: Pick<Caller, 'whenOver'>,
+    caller: Pick<AnsweredCaller, 'whenOver'>,
   ): Promise<LeaseAnswer> {
     const { node, clock } = this.#options
     const { unit, program, known } = request
-    // A unit that has just signed a result must not be offered that change again. An idle one needs no round trip.
+    // A replica that has just signed a result must not be offered that change again. An idle one needs no round trip.
     if (known === undefined || !this.#leads) {
       await node.read('linearizable', () => null)
       this.#leads = true
@@ -69,7 +69,7 @@ export class TrialDispatcher {
     let answer = this.#answer(service, request, askAgainMs)
     if (hangUp === undefined) return answer
     let isWaiting = true
-    // The unit asks again at once if it has only lost interest in this call.
+    // The replica asks again at once if it has only lost interest in this call.
     caller.whenOver(() => {
       if (isWaiting) hangUp()
     })
@@ -105,8 +105,8 @@ export class TrialDispatcher {
   *withRunners(change: ChangeView): Steps<ChangeView> {
     if (change.trials === undefined) return change
     const { changeId } = change
-    const hasUnits = change.trials.some(({ service }) => this.#leases.known(service).length > 0)
-    const open = hasUnits ? yield* openTrialsOf(this.#options.reads, changeId) : []
+    const hasReplicas = change.trials.some(({ service }) => this.#leases.known(service).length > 0)
+    const open = hasReplicas ? yield* openTrialsOf(this.#options.reads, changeId) : []
     const byService = new Map(open.map((trial) => [trial.service, trial]))
     const trials: TrialView[] = []
     for (const view of change.trials) {
@@ -140,7 +140,7 @@ export class TrialDispatcher {
     )
   }
 
-  /** Reports whether a unit is about to sign its verdict for the current revision. */
+  /** Reports whether a replica is about to sign its verdict for the current revision. */
   isUnderWay(changeId: Hex16): boolean {
     return atOnce(openTrialsOf(this.#options.reads, changeId)).some((trial) =>
       isUnderWay(trial, this.#leases.known(trial.service)),
@@ -178,7 +178,7 @@ export class TrialDispatcher {
     throw new CountersignError('NOT_A_CHECKER', message, { details: { person: service } })
   }
 
-  /** A unit cannot tell from its key file that the key was revoked. */
+  /** A replica cannot tell from its key file that the key was revoked. */
   #hasTrialKey(service: Id): boolean {
     return this.#options.reads.keysOf(service).some(({ keyId }) => {
       const key = this.#document(`/sys/keys/${keyId}`) as PersonKey | undefined

@@ -4,11 +4,11 @@ import { groupedBy } from '../../../base/grouped-by.js'
 import type { TrialView } from '../../../domain/queries/index.js'
 import type { CheckResultView } from '../../../core/state-machine/index.js'
 import type { DueTrial } from '../../../wire/index.js'
-import type { Program } from './leases.js'
+import type { LeasedProgram } from './leases.js'
 import { attemptsSpared, duePerAuthorMax } from './limits.js'
 import type { OpenTrial } from './open-trials.js'
 
-type Asker = Pick<Program, 'program' | 'reads' | 'holder'>
+type Asker = Pick<LeasedProgram, 'program' | 'reads' | 'holder'>
 
 function resultOf({ results }: OpenTrial, program: Id): CheckResultView | undefined {
   return results.find((result) => result.program === program)
@@ -24,11 +24,11 @@ function isUnclaimed(trial: OpenTrial, known: readonly Asker[]): boolean {
   return trial.required && trial.state === 'missing' && !known.some((one) => concerns(trial, one))
 }
 
-function programsFor(trial: OpenTrial, known: readonly Program[]): readonly Program[] {
+function programsFor(trial: OpenTrial, known: readonly LeasedProgram[]): readonly LeasedProgram[] {
   return isUnclaimed(trial, known) ? known : known.filter((one) => concerns(trial, one))
 }
 
-function isReadyFor({ changeId }: OpenTrial, { holder }: Program): boolean {
+function isReadyFor({ changeId }: OpenTrial, { holder }: LeasedProgram): boolean {
   return holder !== undefined && holder.troubled?.includes(changeId) !== true
 }
 
@@ -43,7 +43,7 @@ export function awaitedOf(trial: OpenTrial, known: readonly Asker[]): readonly I
     .map(({ program }) => program)
 }
 
-export function runnerOf(trial: OpenTrial, known: readonly Program[]): TrialView['runner'] {
+export function runnerOf(trial: OpenTrial, known: readonly LeasedProgram[]): TrialView['runner'] {
   // A program that has passed can do nothing while the trial waits for another.
   const awaited = trial.state === 'missing' ? awaitedOf(trial, known) : []
   const programs = programsFor(trial, known).filter(
@@ -53,7 +53,7 @@ export function runnerOf(trial: OpenTrial, known: readonly Program[]): TrialView
   return programs.find(({ holder, obstacle }) => !holder && obstacle)?.obstacle?.kind
 }
 
-export function isUnderWay(trial: OpenTrial, known: readonly Program[]): boolean {
+export function isUnderWay(trial: OpenTrial, known: readonly LeasedProgram[]): boolean {
   return programsFor(trial, known).some((one) => {
     const result = resultOf(trial, one.program)
     return (result === undefined || result.interim === true) && isReadyFor(trial, one)
@@ -82,7 +82,7 @@ export function dueTrials(
         ? [{ changeId, revision, author, reason, isEmergency, isRequired, attempt }]
         : []
     })
-  // The list is cut for each author and kind, so that no change hides one that the unit would try sooner.
+  // The list is cut for each author and kind, so that no change hides one that the replica would try sooner.
   const kinds = groupedBy(due, ({ changeId, author, reason, isEmergency, isRequired }) =>
     troubled.includes(changeId) ? changeId : [author, reason, isEmergency, isRequired].join(),
   )

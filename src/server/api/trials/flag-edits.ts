@@ -10,7 +10,7 @@ import {
   joinFolder,
   rulesOf,
   type FlagEdit,
-  type KnownValues,
+  type KnownFlagValues,
 } from '../../../domain/flags/index.js'
 import type { ChangeScene } from '../../../domain/queries/index.js'
 import type { Json } from '../../../core/signing/index.js'
@@ -55,7 +55,7 @@ export function* flagEditsOf(
 }
 
 /** Returns undefined if there are too many. */
-function* valuesAt(scene: FlagScene, top: Path): Steps<KnownValues | undefined> {
+function* valuesAt(scene: FlagScene, top: Path): Steps<KnownFlagValues | undefined> {
   const under = yield* scene.pathsUnder(`${top}/`, flagPathsMax)
   if (under === undefined) return undefined
   const values = new Map<Path, Json | undefined>()
@@ -67,13 +67,13 @@ function* valuesAt(scene: FlagScene, top: Path): Steps<KnownValues | undefined> 
   return values
 }
 
-function editOf(path: Path, all: KnownValues, allAfter: KnownValues): FlagEdit | undefined {
-  const own = (values: KnownValues): KnownValues =>
+function editOf(path: Path, all: KnownFlagValues, allAfter: KnownFlagValues): FlagEdit | undefined {
+  const own = (values: KnownFlagValues): KnownFlagValues =>
     new Map([...values].filter(([one]) => isAtOrBelow(one, path)))
   const was = own(all)
   const is = own(allAfter)
   if ([...was.values(), ...is.values()].includes(undefined)) return undefined
-  const flagIn = (values: KnownValues): Json =>
+  const flagIn = (values: KnownFlagValues): Json =>
     values.has(path) ? (values.get(path) ?? null) : joinFolder(path, values)
   const before = was.size === 0 ? undefined : flagIn(was)
   const after = flagIn(is)

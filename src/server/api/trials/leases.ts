@@ -1,5 +1,5 @@
 /**
- * Which unit tries the changes for each program of each service. The leader decides it in memory and tells the other
+ * Which replica tries the changes for each program of each service. The leader decides it in memory and tells the other
  * nodes, so the next leader keeps the holders. A lease only saves work: two holders would sign two valid results.
  */
 import { limits, type Hex16, type Id } from '../../../core/approval/index.js'
@@ -22,7 +22,7 @@ interface Place {
   readonly troubled?: readonly Hex16[]
 }
 
-export interface Program {
+export interface LeasedProgram {
   readonly service: Id
   readonly program: Id
   readonly sinceMs: number
@@ -30,36 +30,36 @@ export interface Program {
   holder?: Place | undefined
   standby?: Place | undefined
   obstacle?: { readonly kind: TrialObstacle; readonly untilMs: number } | undefined
-  /** When it last had a unit. */
+  /** When it last had a replica. */
   seenMs: number
   told?: { readonly summary: string; readonly atMs: number }
 }
 
-export interface Grant {
+export interface LeaseGrant {
   /** It is 0 for the holder. */
   readonly askAgainMs: number
-  /** Shortens the lease, unless the unit has asked again since. */
+  /** Shortens the lease, unless the replica has asked again since. */
   readonly hangUp?: () => void
 }
 
 export class Leases {
   readonly #nowMs: () => number
-  readonly #services = new Map<Id, Map<Id, Program>>()
+  readonly #services = new Map<Id, Map<Id, LeasedProgram>>()
   #lastReserveAtMs = 0
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
   }
 
-  /** Returns the programs of a service that have a unit, or may only be restarting. */
-  known(service: Id): readonly Readonly<Program>[] {
+  /** Returns the programs of a service that have a replica, or may only be restarting. */
+  known(service: Id): readonly Readonly<LeasedProgram>[] {
     const programs = [...(this.#services.get(service)?.values() ?? [])]
     for (const program of programs) this.#expire(program)
     return programs.filter((one) => !this.#hasLeft(one))
   }
 
   /** Throws QUOTA_EXCEEDED. */
-  ask(service: Id, unit: string, request: LeaseRequest): Grant {
+  ask(service: Id, unit: string, request: LeaseRequest): LeaseGrant {
     const { reads, obstacle, troubled = [], yields = false, isNew = false } = request
     const program = this.#programOf(service, request.program)
     if (program === undefined) {
@@ -80,7 +80,7 @@ export class Leases {
       program.reads = reads
       return { askAgainMs: 0, hangUp: () => void (place.untilMs = this.#nowMs() + hangUpMs) }
     }
-    // A new unit displaces the standby, because a deployment is about to end the older ones.
+    // A new replica displaces the standby, because a deployment is about to end the older ones.
     if (obstacle === undefined && !leaves && (program.standby === undefined || isNew)) {
       const askAgainMs = within(standbyMs, this.#services.size * standbyMs.gap)
       program.standby = { unit, untilMs: nowMs + askAgainMs + hangUpMs }
@@ -132,8 +132,8 @@ export class Leases {
   }
 
   /** Returns undefined if the service has no room for another program. */
-  #programOf(service: Id, name: Id): Program | undefined {
-    const programs = this.#services.get(service) ?? new Map<Id, Program>()
+  #programOf(service: Id, name: Id): LeasedProgram | undefined {
+    const programs = this.#services.get(service) ?? new Map<Id, LeasedProgram>()
     this.#services.set(service, programs)
     if (!programs.has(name) && programs.size >= limits.trialProgramsMax) {
       const away = [...programs.values()].find((one) => !isPresent(one))
@@ -151,7 +151,7 @@ export class Leases {
     return programs.get(name)
   }
 
-  #expire(program: Program): void {
+  #expire(program: LeasedProgram): void {
     const nowMs = this.#nowMs()
     const { holder, standby, obstacle } = program
     program.seenMs = Math.min(nowMs, (holder ?? obstacle)?.untilMs ?? program.seenMs)
@@ -160,21 +160,22 @@ export class Leases {
     if (holder && holder.untilMs <= nowMs) handOver(program)
   }
 
-  #hasLeft(program: Program): boolean {
+  #hasLeft(program: LeasedProgram): boolean {
     return !isPresent(program) && program.seenMs + awayMs <= this.#nowMs()
   }
 }
 
-const isPresent = ({ holder, obstacle }: Program): boolean => (holder ?? obstacle) !== undefined
+const isPresent = ({ holder, obstacle }: LeasedProgram): boolean =>
+  (holder ?? obstacle) !== undefined
 
-function handOver(program: Program): void {
+function handOver(program: LeasedProgram): void {
   program.holder = program.standby
   program.standby = undefined
 }
 
-function newsOf({ service, program, reads, holder, obstacle }: Program): TrialProgram {
-  const units = definedFields({ holder: holder?.unit, obstacle: obstacle?.kind })
-  return { service, program, reads, troubled: holder?.troubled ?? [], ...units }
+function newsOf({ service, program, reads, holder, obstacle }: LeasedProgram): TrialProgram {
+  const replicas = definedFields({ holder: holder?.unit, obstacle: obstacle?.kind })
+  return { service, program, reads, troubled: holder?.troubled ?? [], ...replicas }
 }
 
 function within({ least, most }: typeof standbyMs, ms: number): number {

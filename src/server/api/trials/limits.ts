@@ -1,4 +1,4 @@
-/** Limits of the leases under which units try changes. See docs/reference/limits.md#trials. */
+/** Limits of the leases under which replicas try changes. See docs/reference/limits.md#trials. */
 
 /** Silence of the replica that tries the changes of its service. Exceeded: another replica takes over. Unlisted. */
 export const leaseMs = 10_000
@@ -10,9 +10,9 @@ export const awayMs = 60_000
 // Users do not meet the rest.
 /** The holder's call waits this long for news. */
 export const longPollMs = 4000
-/** One more unit of each program stands by. All of them together ask about once in `gap`. */
+/** One more replica of each program stands by. All of them together ask about once in `gap`. */
 export const standbyMs = { least: 2000, most: 5000, gap: 10 }
-/** The remaining units only look whether the place of the standby is free. */
+/** The remaining replicas only look whether the place of the standby is free. */
 export const reserveMs = { least: 5000, most: 300_000, gap: 30 }
 /** The leader repeats what it knows of a program this often, and the others forget it after three times as long. */
 export const retellMs = 5000

@@ -54,8 +54,8 @@ export class Samplers {
   }
 
   /** Shortens the lease of a replica whose connection has closed. */
-  hangUp(sampler: Sampler, unit: string): void {
-    if (sampler.unit === unit) sampler.untilMs = this.#nowMs() + hangUpMs
+  hangUp(sampler: Sampler, replica: string): void {
+    if (sampler.unit === replica) sampler.untilMs = this.#nowMs() + hangUpMs
   }
 
   /** Forgets the programs that have left. */

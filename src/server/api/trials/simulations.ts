@@ -27,7 +27,7 @@ import type { ChangeView, MachineReads } from '../../../domain/queries/index.js'
 import { canonicalText, sha256OfText } from '../../../core/signing/index.js'
 import type { KnownSimulation, SimulateAnswer, SimulateRequest } from '../../../wire/index.js'
 import type { Clock, NodePort } from '../../node/ports/index.js'
-import type { Caller } from '../reading/index.js'
+import type { AnsweredCaller } from '../reading/index.js'
 import { flagEditsOf } from './flag-edits.js'
 import { KnownSimulations } from './known-simulations.js'
 import { longPollMs, waitingSamplersMax } from './limits.js'
@@ -69,7 +69,7 @@ export class Simulations {
   async ask(
     service: Id,
     { unit, folders, answer }: SimulateRequest,
-    caller: Pick<Caller, 'whenOver'>,
+    caller: Pick<AnsweredCaller, 'whenOver'>,
   ): Promise<SimulateAnswer> {
     const { node, leads, clock } = this.#options
     if (!leads()) await node.read('linearizable', () => null)

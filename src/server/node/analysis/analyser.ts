@@ -21,7 +21,7 @@ import type { ServiceReview } from './services/service-review.js'
 const retryMs = 100
 /** Delay before an analysis. A change that programs approve at once is closed by then and needs no report. */
 const startDelayMs = 100
-/** Idle time per unit of analysis time, so that analysis takes at most a fifth of the node's time. */
+/** Idle time per replica of analysis time, so that analysis takes at most a fifth of the node's time. */
 const restPerWork = 4
 
 interface AnalyserOptions {

@@ -6,15 +6,15 @@ import type { Steps } from '../../../base/steps.js'
 import { timeSlices } from '../../../base/time-slices.js'
 import {
   withoutReferences,
-  type Edit,
+  type RiskEdit,
   type KnownSecret,
   type RiskReport,
   type Subject,
 } from '../../../domain/risk/index.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { AnalysisRequest } from './analysis-worker.js'
-import type { Cause } from './services/faults.js'
-import type { DryRun } from './services/dry-run.js'
+import type { FaultCause } from './services/faults.js'
+import type { ServiceDryRun } from './services/dry-run.js'
 import { headOf, SubjectSender } from './subject-data.js'
 
 /** An analysis that takes longer is abandoned, and its thread is terminated. */
@@ -58,8 +58,8 @@ export class AnalysisThread {
   }
 
   /** Shares the thread and its queue with the analyses. Rejects with INTERNAL. */
-  performDryRun(dryRun: DryRun): Promise<readonly Cause[]> {
-    return this.#inOrder(() => this.#request<readonly Cause[]>(dryRun))
+  performDryRun(dryRun: ServiceDryRun): Promise<readonly FaultCause[]> {
+    return this.#inOrder(() => this.#request<readonly FaultCause[]>(dryRun))
   }
 
   #inOrder<Result>(ask: () => Promise<Reply<Result>>): Promise<Result> {
@@ -97,7 +97,7 @@ export class AnalysisThread {
   }
 
   async #request<Result>(
-    request: AnalysisRequest | DryRun,
+    request: AnalysisRequest | ServiceDryRun,
     subject?: Subject,
   ): Promise<Reply<Result>> {
     this.#thread ??= await this.#open()
@@ -166,7 +166,7 @@ export class SecretScanner {
   #last: Promise<unknown> = Promise.resolve()
 
   /** Runs one scan at a time. Rejects on a timeout. */
-  scan(edits: readonly Edit[]): Promise<readonly KnownSecret[]> {
+  scan(edits: readonly RiskEdit[]): Promise<readonly KnownSecret[]> {
     const scan = this.#last.then(() => this.#scanNow(edits))
     this.#last = scan.catch(() => undefined)
     return scan
@@ -178,7 +178,7 @@ export class SecretScanner {
     await thread?.terminate()
   }
 
-  async #scanNow(edits: readonly Edit[]): Promise<readonly KnownSecret[]> {
+  async #scanNow(edits: readonly RiskEdit[]): Promise<readonly KnownSecret[]> {
     const { text, starts } = await timeSlices.run(scanTextOf(edits))
     if (text === '') return []
     const hits = await this.#request(text)
@@ -236,7 +236,7 @@ interface ScanText {
 const nameLengthMax = 64
 
 /** Renders the new values as `name=value` lines. Some secrets are recognised only next to their name. */
-function* scanTextOf(edits: readonly Edit[]): Steps<ScanText> {
+function* scanTextOf(edits: readonly RiskEdit[]): Steps<ScanText> {
   const starts: { from: number; path: string }[] = []
   let text = ''
   const write = (name: string, value: Json): void => {

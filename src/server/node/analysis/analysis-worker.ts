@@ -2,7 +2,7 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { atOnce } from '../../../base/steps.js'
 import { assess, type KnownSecret } from '../../../domain/risk/index.js'
 import { analysesWith } from './analyses.js'
-import { performDryRun, type DryRun } from './services/dry-run.js'
+import { performDryRun, type ServiceDryRun } from './services/dry-run.js'
 import { SubjectReceiver, type Portion, type SubjectHead } from './subject-data.js'
 
 export interface AnalysisRequest {
@@ -14,7 +14,7 @@ export interface AnalysisRequest {
 const version = workerData as string
 const receiver = new SubjectReceiver()
 
-parentPort?.on('message', (message: Portion | AnalysisRequest | DryRun) => {
+parentPort?.on('message', (message: Portion | AnalysisRequest | ServiceDryRun) => {
   if ('list' in message) {
     receiver.receive(message)
     return

@@ -4,8 +4,8 @@ import {
   configurationOf,
   weightOf,
   weightOfEdit,
-  type Edit,
-  type OpenChange,
+  type RiskEdit,
+  type OpenRiskChange,
   type PastChange,
   type Subject,
 } from '../../../domain/risk/index.js'
@@ -15,9 +15,9 @@ import type { Json } from '../../../core/signing/index.js'
 interface Lists {
   readonly values: Json
   readonly history: PastChange
-  readonly open: OpenChange
-  readonly edits: Edit
-  readonly planEdits: Edit
+  readonly open: OpenRiskChange
+  readonly edits: RiskEdit
+  readonly planEdits: RiskEdit
 }
 
 export type Portion = {
@@ -30,7 +30,7 @@ export type SubjectHead = Omit<Subject, 'configuration'>
 /** Limit on the weight (cost in characters) of the values that the thread caches, and separately of past changes. */
 const keptWeightMax = 6_000_000
 
-function weightOfChange({ edits }: Pick<OpenChange, 'edits'>): number {
+function weightOfChange({ edits }: Pick<OpenRiskChange, 'edits'>): number {
   return edits.reduce((sum, edit) => sum + weightOfEdit(edit), 0)
 }
 
@@ -44,13 +44,14 @@ export class SubjectSender {
   readonly #history = new DeltaSender<PastChange>(weightOfChange, keptWeightMax);
 
   *portionsOf({ configuration, history, open, edits, plan }: Subject): Generator<Portion> {
-    const byId = <Change extends PastChange | OpenChange>(all: readonly Change[]): Named<Change> =>
-      all.map((change) => [change.changeId, change])
-    const once = (all: readonly Edit[]): Iterable<Delta<Edit>> =>
+    const byId = <Change extends PastChange | OpenRiskChange>(
+      all: readonly Change[],
+    ): Named<Change> => all.map((change) => [change.changeId, change])
+    const once = (all: readonly RiskEdit[]): Iterable<Delta<RiskEdit>> =>
       new DeltaSender(weightOfEdit, 0).send(all.map((edit) => [edit.path, edit]))
     for (const delta of this.#values.send(configuration.under('/'))) yield { list: 'values', delta }
     for (const delta of this.#history.send(byId(history))) yield { list: 'history', delta }
-    for (const delta of new DeltaSender<OpenChange>(weightOfChange, 0).send(byId(open))) {
+    for (const delta of new DeltaSender<OpenRiskChange>(weightOfChange, 0).send(byId(open))) {
       yield { list: 'open', delta }
     }
     for (const delta of once(edits)) yield { list: 'edits', delta }

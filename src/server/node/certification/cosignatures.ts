@@ -41,7 +41,7 @@ interface CosignerPorts {
   readonly failed: (thrown: unknown) => void
 }
 
-export class Cosigner {
+export class NodeCosigner {
   readonly #ports: CosignerPorts
   /** The requested size of each node. A new request replaces the old one, which the node has given up. */
   readonly #waiting = new Map<NodeId, number>()

@@ -11,7 +11,7 @@ import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type { DifferingNode, SignedRoot } from '../ports/index.js'
 import { Certifier } from './certifier.js'
 import { PreviousVoters } from './previous-voters.js'
-import { Cosignatures, Cosigner, keysOf } from './cosignatures.js'
+import { Cosignatures, NodeCosigner, keysOf } from './cosignatures.js'
 import { CosignedTrees } from './cosigned-trees.js'
 import { Diverged, divergenceFormat, DivergenceDetector } from './divergence.js'
 import { NoteRefresher } from './audit-view.js'
@@ -30,7 +30,7 @@ export class NodeAudit {
   readonly note: NoteRefresher
   readonly cosigned: CosignedTrees
   readonly checkpointWait: CheckpointWait
-  readonly #cosigner: Cosigner
+  readonly #cosigner: NodeCosigner
   readonly #cosignatures: Cosignatures
   readonly #certifier: Certifier
   readonly #otherTrees: DivergenceDetector
@@ -42,7 +42,7 @@ export class NodeAudit {
     const { identity, peers, auditKeys } = options
     this.#parts = parts
     const { nodeId } = identity
-    this.#cosigner = new Cosigner({
+    this.#cosigner = new NodeCosigner({
       ...options,
       nodeId,
       keys: auditKeys,

@@ -40,9 +40,9 @@ import type {
   Machine,
 } from '../../../domain/queries/index.js'
 import { RestoredState } from '../../../core/state-machine/index.js'
-import type { AuditLogStore, SignedCheckpoint } from '../../storage/index.js'
+import type { AuditLogStore, MirroredCheckpoint } from '../../storage/index.js'
 import { promiseMs, receiptPollMs, receiptWaitMs } from '../limits.js'
-import type { Clock, NodePort, ReceiptLevel, Subscription } from '../ports/index.js'
+import type { Clock, NodePort, ServedReceiptLevel, Subscription } from '../ports/index.js'
 import type { CosignedTrees } from './cosigned-trees.js'
 import { ExposedLeaf } from './exposed-leaf.js'
 import { paced } from '../../../base/pacing.js'
@@ -81,7 +81,7 @@ export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
   const exposed = { certified: exposedAt('certified'), witnessed: exposedAt('witnessed') }
   /** The readers of a change ask together, and share the work. */
   const underWay = new Map<string, Promise<Uint8Array>>()
-  /** Units that start one after another get the same bytes, until the state or a checkpoint changes. */
+  /** Replicas that start one after another get the same bytes, until the state or a checkpoint changes. */
   const latest = caches.recent<string, { readonly files: Map<string, Uint8Array>; bytes: number }>(
     1,
   )
@@ -117,12 +117,12 @@ export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
   }
 }
 
-type CosignedLevel = Exclude<ReceiptLevel, 'promised'>
+type CosignedLevel = Exclude<ServedReceiptLevel, 'promised'>
 
 export class Receipts {
   readonly #parts: ReceiptParts
   /** Caches the first checkpoint in the log that covers a leaf, by leaf index. */
-  readonly #covering = new Map<number, SignedCheckpoint>()
+  readonly #covering = new Map<number, MirroredCheckpoint>()
   /** A reader asks for many receipts at its start, and all have the same leaf for the state. */
   #latestStateLeaf: { readonly name: string; readonly placed: IncludedLeaf } | undefined
 
@@ -131,7 +131,7 @@ export class Receipts {
   }
 
   /** Throws NOT_CERTIFIED, UNWITNESSED, UNKNOWN_TILE, TILES_DAMAGED, TOO_LARGE. */
-  async compose(evidence: ReceiptEvidence, level: ReceiptLevel): Promise<Uint8Array> {
+  async compose(evidence: ReceiptEvidence, level: ServedReceiptLevel): Promise<Uint8Array> {
     if (level === 'promised') return this.#promise(evidence)
     const { state, approvals, rules, risk, genesis, epoch, members, takenBack: back } = evidence
     const signed = await this.#covered(1 + Math.max(state.index, evidence.leaf), level)
@@ -181,7 +181,7 @@ export class Receipts {
     )
   }
 
-  async #stateLeaf(first: number, signed: SignedCheckpoint): Promise<IncludedLeaf> {
+  async #stateLeaf(first: number, signed: MirroredCheckpoint): Promise<IncludedLeaf> {
     const name = `${first} ${signed.note.text}`
     if (this.#latestStateLeaf?.name !== name) {
       const index = await this.#lastWithState(first, signed)
@@ -194,7 +194,7 @@ export class Receipts {
    * Prefers the tree's last leaf if it names the same state (checkpoints do not change the state). The receipt then
    * shows that nothing happened up to the time of the cosignatures.
    */
-  async #lastWithState(index: number, { checkpoint }: SignedCheckpoint): Promise<number> {
+  async #lastWithState(index: number, { checkpoint }: MirroredCheckpoint): Promise<number> {
     const last = Number(checkpoint.size) - 1
     if (last === index) return index
     const { auditLog } = this.#parts
@@ -229,7 +229,7 @@ export class Receipts {
   }
 
   /** Resolves with the latest checkpoint if it covers `size` leaves, else with the first tree that does. */
-  #covered(size: number, level: CosignedLevel): Promise<SignedCheckpoint> {
+  #covered(size: number, level: CosignedLevel): Promise<MirroredCheckpoint> {
     const { clock, onStored, checkpoint, cosigned } = this.#parts
     const known = this.#usable(checkpoint(level), size)
     if (known !== null) return Promise.resolve(known)
@@ -262,7 +262,7 @@ export class Receipts {
   }
 
   /** Returns null unless the note's tree has at least `size` leaves and this node has all of them. */
-  #usable(note: string | null, size: number): SignedCheckpoint | null {
+  #usable(note: string | null, size: number): MirroredCheckpoint | null {
     const signed = note === null ? null : signedIn(note)
     const covered = Number(signed?.checkpoint.size ?? 0n)
     return covered >= size && covered <= this.#parts.auditLog.size ? signed : null
@@ -280,7 +280,7 @@ export class Receipts {
 
   async #activation(
     { leaf: index, revision, parts }: ActivationEvidence,
-    signed: SignedCheckpoint,
+    signed: MirroredCheckpoint,
   ): Promise<ProvenActivation> {
     const { leaf, path } = await this.#proven(index, signed)
     const proof: ProofFile = { index: BigInt(index), path, ...signed }
@@ -288,7 +288,7 @@ export class Receipts {
   }
 
   /** A verifier that knows the previous nodes needs the first checkpoint after the membership change. */
-  async #firstCovering(leaf: number): Promise<SignedCheckpoint> {
+  async #firstCovering(leaf: number): Promise<MirroredCheckpoint> {
     const known = this.#covering.get(leaf)
     if (known !== undefined) return known
     const signed = signedIn((await firstCovering(this.#parts.auditLog, leaf)).note)
@@ -299,7 +299,7 @@ export class Receipts {
   /** Returns a leaf and its inclusion proof. The proof is verified first, because tiles may be damaged on disk. */
   async #proven(
     index: number,
-    { checkpoint }: SignedCheckpoint,
+    { checkpoint }: MirroredCheckpoint,
   ): Promise<{ readonly leaf: JsonObject; readonly path: readonly Uint8Array[] }> {
     const { auditLog, timeSlices } = this.#parts
     const { size, root } = checkpoint
@@ -321,7 +321,7 @@ export class Receipts {
 const sizeOf = (note: string | null): number =>
   note === null ? 0 : Number(signedIn(note).checkpoint.size)
 
-function signedIn(text: string): SignedCheckpoint {
+function signedIn(text: string): MirroredCheckpoint {
   const note = parseNote(new TextEncoder().encode(text))
   invariant(note.kind === 'ok', 'A certified checkpoint is not a signed note.')
   const checkpoint = parseCheckpoint(note.value.text)

@@ -277,7 +277,7 @@ function originIn(text: string): string {
   return text.slice(0, text.indexOf('\n'))
 }
 
-export function textOf(note: string): string {
+export function noteText(note: string): string {
   return note.slice(0, note.lastIndexOf('\n\n') + 1)
 }
 
@@ -321,7 +321,7 @@ export class WitnessedCheckpoints {
 
   /** Returns the note with the known witness cosignatures appended. */
   joined(note: string): string {
-    const cosignatures = this.#find(textOf(note))?.cosignatures.values() ?? []
+    const cosignatures = this.#find(noteText(note))?.cosignatures.values() ?? []
     return note + [...cosignatures].map(renderSignatureLine).join('')
   }
 

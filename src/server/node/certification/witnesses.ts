@@ -5,7 +5,7 @@
  */
 import type { Clock, WitnessFacts } from '../ports/index.js'
 import {
-  textOf,
+  noteText,
   WitnessClient,
   WitnessedCheckpoints,
   type SubmittedCheckpoint,
@@ -87,7 +87,7 @@ export class Witnesses {
     this.#waitingSinceMs ??= now
     if (now - this.#submittedAtMs < paceMs) return
     if (!node.leads() && now - this.#waitingSinceMs < followerDelayMs) return
-    this.#submitted = { ...certified, text: textOf(certified.note) }
+    this.#submitted = { ...certified, text: noteText(certified.note) }
     this.#submittedAtMs = now
     this.#waitingSinceMs = null
     this.#checkpoints.submitted(this.#submitted)

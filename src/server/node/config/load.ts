@@ -19,7 +19,7 @@ import {
   settingKeys,
   settingOf,
   type NodeConfig,
-  type Setting,
+  type ConfigSetting,
   type SettingKey,
 } from './schema.js'
 
@@ -153,7 +153,7 @@ async function finish(given: Values, base: string, environment: Environment): Pr
   const effective: Record<string, unknown> = {}
   const chosen: Values = new Map()
   for (const key of settingKeys) {
-    const setting: Setting = settingOf(key)
+    const setting: ConfigSetting = settingOf(key)
     const value = valueOf(key, setting, given)
     if (value === undefined && setting.isOptional === true) continue
     if (value === undefined) throw invalid(key, 'is missing')
@@ -168,7 +168,7 @@ async function finish(given: Values, base: string, environment: Environment): Pr
 }
 
 /** Resolves paths against the folder of the configuration file, including each `secretFile` in a list. */
-function withPaths(setting: Setting, value: unknown, base: string): unknown {
+function withPaths(setting: ConfigSetting, value: unknown, base: string): unknown {
   // An empty path would become the folder itself. It is left for the schema to refuse.
   if (setting.isPath && typeof value === 'string' && value !== '') return resolve(base, value)
   if (setting.items?.properties?.['secretFile'] === undefined || !Array.isArray(value)) return value
@@ -179,7 +179,7 @@ function withPaths(setting: Setting, value: unknown, base: string): unknown {
   })
 }
 
-function valueOf(key: SettingKey, setting: Setting, given: Values): unknown {
+function valueOf(key: SettingKey, setting: ConfigSetting, given: Values): unknown {
   if (given.has(key)) return given.get(key)
   if (setting.type === 'object') return {}
   if (setting.type === 'array') return []

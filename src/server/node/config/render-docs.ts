@@ -1,5 +1,5 @@
 /** Generates docs/reference/configuration.md from the schema, so that the two cannot differ. */
-import { environmentName, settingKeys, settingOf, type Setting } from './schema.js'
+import { environmentName, settingKeys, settingOf, type ConfigSetting } from './schema.js'
 
 export function renderConfigurationDocs(): string {
   const rows = settingKeys.map((key) => {
@@ -31,7 +31,7 @@ export function renderConfigurationDocs(): string {
   ].join('\n')
 }
 
-function typeText(setting: Setting): string {
+function typeText(setting: ConfigSetting): string {
   if (setting.enum !== undefined) return setting.enum.map((each) => `\`${each}\``).join(' ')
   if (setting.isPath === true) return 'path'
   if (setting.typeText !== undefined) return setting.typeText
@@ -42,7 +42,7 @@ function typeText(setting: Setting): string {
   return setting.type
 }
 
-function defaultText(setting: Setting): string {
+function defaultText(setting: ConfigSetting): string {
   if (setting.defaultsTo !== undefined) return `same as \`${setting.defaultsTo}\``
   const mayBeAbsent = setting.type === 'array' || setting.type === 'object'
   if (mayBeAbsent || setting.isOptional === true) return 'none'

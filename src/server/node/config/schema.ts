@@ -1,10 +1,10 @@
 /** Every configuration key. A key without a default is required unless it is marked optional. */
 import { definedFields } from '../../../base/defined-fields.js'
 import { keyBytesPerDayDefault } from '../limits.js'
-import type { Schema, ValueOf } from './value-schema.js'
+import type { ConfigSchema, ConfigValueOf } from './value-schema.js'
 
-export interface Setting extends Schema {
-  readonly type: NonNullable<Schema['type']>
+export interface ConfigSetting extends ConfigSchema {
+  readonly type: NonNullable<ConfigSchema['type']>
   /** How the manual names the type of an array or object. Both are empty by default. */
   readonly typeText?: string
   readonly default?: string | number | boolean
@@ -82,7 +82,7 @@ const memberSchema = {
     /** SPKI DER in base64. */
     nodeKey: { type: 'string', minLength: 1 },
   },
-} as const satisfies Schema
+} as const satisfies ConfigSchema
 
 const witnessSchema = {
   type: 'object',
@@ -93,7 +93,7 @@ const witnessSchema = {
     key: { type: 'string', minLength: 1 },
     url: { type: 'string', pattern: baseUrl },
   },
-} as const satisfies Schema
+} as const satisfies ConfigSchema
 
 /** How this node reaches a signal source. The cluster's documents hold only the source's id. */
 const sourceSchema = {
@@ -107,7 +107,7 @@ const sourceSchema = {
     user: { type: 'string', pattern: '^[^:]+$' },
     secretFile: { type: 'string', minLength: 1 },
   },
-} as const satisfies Schema
+} as const satisfies ConfigSchema
 
 const webhookSchema = {
   type: 'object',
@@ -128,7 +128,7 @@ const webhookSchema = {
     /** Whether notices show values and comments. Default: false. */
     values: { type: 'boolean' },
   },
-} as const satisfies Schema
+} as const satisfies ConfigSchema
 
 const settings = {
   nodeId: {
@@ -573,7 +573,7 @@ const settings = {
     description:
       'For the [chaos tests](docs/internals/fault-testing.md#chaos), which load a simulated disk into the node, so that SIGKILL acts as a power cut. The package does not contain that disk: without it, the key only logs a warning. Needs `COUNTERSIGN_TEST_OPTIONS=1`.',
   },
-} as const satisfies Record<string, Setting>
+} as const satisfies Record<string, ConfigSetting>
 
 type Settings = typeof settings
 export type SettingKey = keyof Settings
@@ -593,14 +593,14 @@ type NameUnder<Prefix extends string, Key> = Key extends `${Prefix}${infer Name}
   : never
 
 type Section<Prefix extends string> = {
-  readonly [Key in Exclude<SettingKey, OptionalKey> as NameUnder<Prefix, Key>]: ValueOf<
+  readonly [Key in Exclude<SettingKey, OptionalKey> as NameUnder<Prefix, Key>]: ConfigValueOf<
     Settings[Key]
   >
-} & { readonly [Key in OptionalKey as NameUnder<Prefix, Key>]?: ValueOf<Settings[Key]> }
+} & { readonly [Key in OptionalKey as NameUnder<Prefix, Key>]?: ConfigValueOf<Settings[Key]> }
 
 export const settingKeys = Object.keys(settings) as readonly SettingKey[]
 
-export function settingOf(key: SettingKey): Setting {
+export function settingOf(key: SettingKey): ConfigSetting {
   return settings[key]
 }
 
@@ -609,7 +609,7 @@ export function environmentName(key: SettingKey): string {
   return `COUNTERSIGN_${key.replace(/[A-Z]/g, '_$&').replaceAll('.', '_').toUpperCase()}`
 }
 
-export function schemaOf(setting: Setting): Schema {
+export function schemaOf(setting: ConfigSetting): ConfigSchema {
   const { type, pattern, minimum, maximum, maxItems, items, additionalProperties } = setting
   return {
     type,

@@ -28,7 +28,7 @@ import type {
   AuditLogStore,
   SnapshotStore,
   StateStore,
-  StateWrite,
+  StoreWrite,
   TreePoint,
 } from '../../storage/index.js'
 import type { Clock, Defer } from '../ports/index.js'
@@ -174,7 +174,7 @@ export class ApplyLoop {
 
   async #applyBatch(batch: Iterable<Entry>): Promise<void> {
     const { entryApplied, batchApplied } = this.#ports
-    const writes: StateWrite[] = []
+    const writes: StoreWrite[] = []
     const leaves: AuditLeaf[] = []
     let last: AppliedPoint | null = null
     let entries = 0

@@ -6,7 +6,7 @@ import {
   type Event,
   type Leadership,
   type NodeId,
-  type Output,
+  type RaftOutput,
   type SnapshotMeta,
 } from '../../../core/raft/index.js'
 import { batchesOf, type Machine } from '../../../domain/queries/index.js'
@@ -248,7 +248,7 @@ export class NodeEngine {
     })
   }
 
-  #report(output: Output): void {
+  #report(output: RaftOutput): void {
     for (const outcome of output.proposals) {
       if (outcome.kind === 'appended') this.latencies.appended(outcome.index)
       this.submissions.outcome(outcome)

@@ -23,7 +23,7 @@ import type {
   Entry,
   Event,
   NodeId,
-  Output,
+  RaftOutput,
   PersistEffect,
   Raft,
   SnapshotMeta,
@@ -51,7 +51,7 @@ interface RaftLoopPorts {
   /** Applies committed and durable entries, in order. Reports back with an `applied` event. */
   readonly apply: (entries: readonly Entry[]) => void
   /** Gets the outcomes, leadership, configuration and trace of a drain. Called last. */
-  readonly report: (output: Output) => void
+  readonly report: (output: RaftOutput) => void
   /** Called after each step, for checks that may throw. */
   readonly stepped?: (event: Event) => void
   readonly rare?: FaultPoint
@@ -274,7 +274,7 @@ export class AppliedGuard {
   }
 
   /** Throws RAFT_SAFETY_VIOLATION. */
-  check({ persist, apply, restore }: Pick<Output, 'persist' | 'apply' | 'restore'>): void {
+  check({ persist, apply, restore }: Pick<RaftOutput, 'persist' | 'apply' | 'restore'>): void {
     const after = persist?.truncateAfter ?? null
     if (after !== null && after < this.#applied) {
       const [first] = persist?.entries ?? []

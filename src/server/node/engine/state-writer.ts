@@ -5,7 +5,7 @@
 import type { TimeSlices } from '../../../base/time-slices.js'
 import type { ConfigurationInForce } from '../../../core/raft/index.js'
 import type { Machine } from '../../../domain/queries/index.js'
-import type { AppliedPoint, StateStore, StateWrite } from '../../storage/index.js'
+import type { AppliedPoint, StateStore, StoreWrite } from '../../storage/index.js'
 import type { Clock } from '../ports/index.js'
 import type { FaultPoint } from './rare-sites.js'
 
@@ -34,7 +34,7 @@ interface AppliedBatch extends Omit<StoredBatch, 'leaves'> {
    */
   readonly leaves: Promise<number>
   /** The record changes, oldest first. */
-  readonly writes: readonly StateWrite[]
+  readonly writes: readonly StoreWrite[]
 }
 
 export interface StateWriterPorts {
@@ -53,7 +53,7 @@ export interface StateWriterPorts {
 export class StateWriter {
   readonly #ports: StateWriterPorts
   /** The latest write of each record, with the hash of the stored record that it replaces. */
-  #writes = new Map<string, StateWrite>()
+  #writes = new Map<string, StoreWrite>()
   #entries = 0
   #bytes = 0
   #latest: AppliedBatch | null = null

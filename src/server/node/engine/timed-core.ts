@@ -6,7 +6,7 @@
  * a node must not mistake its own pause for silent peers. Only the timer reaches a deadline, and only after the sockets
  * are drained, because the message that would extend it may be waiting in the kernel.
  */
-import type { Event, Output, Raft } from '../../../core/raft/index.js'
+import type { Event, RaftOutput, Raft } from '../../../core/raft/index.js'
 import type { Clock, Defer } from '../ports/index.js'
 
 /** Up to this much of a delay is excused if the process spent it working. A longer iteration can cost the leadership. */
@@ -70,7 +70,7 @@ export class TimedCore {
     raft.step(event)
   }
 
-  takeOutput(): Output | null {
+  takeOutput(): RaftOutput | null {
     const output = this.#ports.raft.takeOutput()
     this.#arm()
     return output

@@ -10,7 +10,7 @@ import { isReadMode, parseReadMode } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { prefixesIn } from '../../../base/prefixes.js'
 import type { TimeSlices } from '../../../base/time-slices.js'
-import { isFor, type Audience, type WrittenBatch } from '../../../domain/queries/index.js'
+import { isFor, type WatchAudience, type WrittenBatch } from '../../../domain/queries/index.js'
 import type {
   Consumer,
   WatchBatch,
@@ -29,7 +29,7 @@ export const watchModesMax = 64
 type CatchUp = (
   revision: number,
   prefixes: readonly string[],
-  reader: Audience | undefined,
+  reader: WatchAudience | undefined,
 ) => Iterator<readonly WatchBatch[]>
 
 /** Revisions queued for a live watcher. A watcher that falls further behind catches up from the state. */
@@ -44,7 +44,7 @@ interface Group {
 interface Watcher {
   readonly group: Group
   readonly consumer: string | undefined
-  readonly reader: Audience | undefined
+  readonly reader: WatchAudience | undefined
   readonly next: (batch: WatchBatch) => void
   /** During catch-up, the revision up to which everything has been delivered. */
   from: number

@@ -25,7 +25,7 @@ interface HandoverOptions {
   readonly log: Logger
 }
 
-export class Handover {
+export class LeaderHandover {
   readonly #options: HandoverOptions
   /** Times at which the leader changed, or this node tried to hand over. */
   #changesAtMs: readonly number[] = []

@@ -29,7 +29,7 @@ import { HeartbeatGaps } from './heartbeat-gaps.js'
 import type { ClockWatch } from './clock-watch.js'
 import { UsualTrips, type UsualTripsOptions } from './usual-trips.js'
 import { VitalsExchange } from './vitals-exchange.js'
-import { Handover, AdaptiveTiming, type TimingBounds } from './elections.js'
+import { LeaderHandover, AdaptiveTiming, type TimingBounds } from './elections.js'
 
 const everyMs = 1_000
 
@@ -50,7 +50,7 @@ interface HealthWatchOptions extends UsualTripsOptions {
 
 export class HealthWatch implements HealthPort {
   readonly pauses: PauseWatch
-  readonly #handover: Handover
+  readonly #handover: LeaderHandover
   readonly #options: HealthWatchOptions
   readonly #exchange: VitalsExchange
   readonly #links: LinkWatch
@@ -71,7 +71,7 @@ export class HealthWatch implements HealthPort {
     this.#usualTrips = new UsualTrips(options)
     this.pauses = new PauseWatch(nowMs)
     this.#beats = new HeartbeatGaps(nowMs, () => raft.status().graceTicks * (bounds?.tickMs ?? 0))
-    this.#handover = new Handover({
+    this.#handover = new LeaderHandover({
       nodeId,
       nowMs,
       push,

@@ -4,11 +4,11 @@ import {
   callGraph,
   findCulprit,
   sparkline,
-  type Call,
+  type BlamedCall,
   type Culprit,
   type Sample,
   type HealthProblem,
-  type SignalState,
+  type MetricState,
   type CandidateChange,
 } from '../../../domain/incidents/index.js'
 import { configurationOf, readServices } from '../../../domain/risk/index.js'
@@ -20,11 +20,11 @@ import {
 } from '../../../core/signing/index.js'
 import type { LiveChange, MachineReads } from '../../../domain/queries/index.js'
 import { evidenceChangesMax, evidenceSamplesMax } from './limits.js'
-import type { BadSignal } from './signal-watches.js'
+import type { BadMetric } from './signal-watches.js'
 
 interface Detection {
   readonly node: string
-  readonly bad: BadSignal
+  readonly bad: BadMetric
   readonly samples: ReadonlyMap<string, readonly Sample[]>
   readonly changes: readonly LiveChange[]
   readonly culprit: Culprit
@@ -58,15 +58,15 @@ export function detectionOf(detection: Detection): {
 
 /** The evidence that a detector attaches for operators: samples, explanation, sparkline and ranking. */
 function evidenceOf({ node, bad, samples, changes, culprit }: Detection): Detached {
-  const { facts: signal, alert } = bad
+  const { facts: metric, alert } = bad
   const titles = new Map(changes.map(({ changeId, title }) => [changeId, title]))
-  // The comparison of units with and without the change, by source, if one was made.
+  // The comparison of replicas with and without the change, by source, if one was made.
   const { compared = [] } = bad.byUnits ?? {}
   const value = {
     format: 1,
     node,
-    signal: signal.name,
-    unit: signal.unit,
+    signal: metric.name,
+    unit: metric.unit,
     from: alert.since,
     to: alert.latest,
     why: alert.why,
@@ -93,18 +93,18 @@ function evidenceOf({ node, bad, samples, changes, culprit }: Detection): Detach
 interface BlameInput {
   /** Each change's `at` is on the same clock as the samples. */
   readonly changes: readonly LiveChange[]
-  /** The problem of each signal that has data, by name; null if it is healthy. */
+  /** The problem of each metric that has data, by name; null if it is healthy. */
   readonly problems: ReadonlyMap<string, HealthProblem | null>
 }
 
 /**
- * The context for blaming a change: which service reads what, which calls which, and the state of all signals. It is
- * built once per check and shared by all bad signals.
+ * The context for blaming a change: which service reads what, which calls which, and the state of all metrics. It is
+ * built once per check and shared by all bad metrics.
  */
 export class BlameContexts {
   readonly #changes: readonly CandidateChange[]
-  readonly #signals: readonly SignalState[]
-  readonly #calls: readonly Call[]
+  readonly #metrics: readonly MetricState[]
+  readonly #calls: readonly BlamedCall[]
   readonly #serviceOf: ReadonlyMap<string, string>
   readonly #hopsFrom: (service: string) => ReadonlyMap<string, number>
   readonly #reached = new Map<string, ReadonlyMap<string, number>>()
@@ -117,7 +117,7 @@ export class BlameContexts {
     )
     this.#hopsFrom = callGraph(this.#calls).hopsFrom
     this.#serviceOf = new Map(
-      all.flatMap(({ name, signals = [] }) => signals.map((signal) => [signal, name] as const)),
+      all.flatMap(({ name, signals = [] }) => signals.map((metric) => [metric, name] as const)),
     )
     this.#changes = changes.map(({ changeId, at, paths, triggers, replacedBy }) => {
       const readers = paths.flatMap((path) => services.readersOf(path).map(({ name }) => name))
@@ -129,16 +129,16 @@ export class BlameContexts {
         ...(replacedBy && { replacedBy }),
       }
     })
-    this.#signals = [...problems].map(([name, problem]) => ({
+    this.#metrics = [...problems].map(([name, problem]) => ({
       name,
       service: this.#serviceOf.get(name) ?? '',
       problem,
     }))
   }
 
-  /** `isInnocent` is true for a staged change if units without it are just as unhealthy. */
+  /** `isInnocent` is true for a staged change if replicas without it are just as unhealthy. */
   culpritOf(
-    { facts, alert }: BadSignal,
+    { facts, alert }: BadMetric,
     samples: ReadonlyMap<string, readonly Sample[]>,
     isInnocent: (changeId: string) => boolean,
   ): Culprit {
@@ -149,7 +149,7 @@ export class BlameContexts {
       signal: { name, direction, intervalMs },
       service,
       changes,
-      signals: this.#signals,
+      signals: this.#metrics,
       calls: this.#calls,
       dependsOn: (caller, callee) => this.#reachedBy(caller).has(callee),
       series: [...samples.values()].map((all) => ({ service, signal: name, samples: all })),

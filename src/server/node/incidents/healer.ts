@@ -175,7 +175,7 @@ export interface NodeReportDraft {
   readonly health: NodeHealth
 }
 
-export interface Finding {
+export interface HealerFinding {
   /** One row per member. */
   readonly health: readonly NodeHealth[]
   /** The current time, on the same clock as the times in `health`. */
@@ -189,7 +189,10 @@ export interface Finding {
  * Returns the reports that this node's detector should make about the nodes. It omits those that would be refused, and
  * problems that may be temporary: a restart is not a fault.
  */
-export function reportsOnNodes(view: HealingView, finding: Finding): readonly NodeReportDraft[] {
+export function reportsOnNodes(
+  view: HealingView,
+  finding: HealerFinding,
+): readonly NodeReportDraft[] {
   const { autopilot, isAutomationOn, isolated, voters } = view
   if (autopilot === undefined || !isAutomationOn) return []
   const silent = finding.health.filter(isSilent).map(({ node }) => node)
@@ -214,7 +217,7 @@ interface UnhealthyNode {
 
 function isolation(
   { voters, isolated }: HealingView,
-  { nowMs, isHeld }: Finding,
+  { nowMs, isHeld }: HealerFinding,
   { health, away }: UnhealthyNode,
 ): NodeReportDraft | null {
   const { node, symptoms, since } = health
@@ -228,7 +231,7 @@ function isolation(
 
 function replacement(
   { voters, isolated, standbys, logTime }: HealingView,
-  { health: all, nowMs, isHeld, holdsLog }: Finding,
+  { health: all, nowMs, isHeld, holdsLog }: HealerFinding,
   { health, away, apart }: UnhealthyNode & { readonly apart: IsolatedNodeView },
 ): NodeReportDraft | null {
   const { node, symptoms, since } = health
@@ -249,7 +252,7 @@ function replacement(
 }
 
 function release(
-  { health: all, nowMs }: Finding,
+  { health: all, nowMs }: HealerFinding,
   health: NodeHealth,
   apart: IsolatedNodeView,
 ): NodeReportDraft | null {
@@ -264,7 +267,7 @@ function release(
 /** Reports once whether a manual action or a replacement has helped, after it has had time to. */
 function reviews(
   { episodes, isolated, logTime }: HealingView,
-  { health: all, nowMs }: Finding,
+  { health: all, nowMs }: HealerFinding,
 ): readonly NodeReportDraft[] {
   return episodes.flatMap((episode) => {
     const { node, action, by, at, standby = node } = episode

@@ -8,7 +8,7 @@ import type { LiveChange } from '../../../domain/queries/index.js'
 
 type Suspect = Pick<LiveChange, 'paths' | 'rollout'>
 
-/** Leaves out each change that is only a release, once a later one has replaced it for all units. Oldest first. */
+/** Leaves out each change that is only a release, once a later one has replaced it for all replicas. Oldest first. */
 export function withoutReplacedReleases<T extends Suspect>(changes: readonly T[]): readonly T[] {
   return changes.filter(({ paths }, n) => {
     const [path, ...others] = paths.filter((one) => !isDeploymentPath(one))

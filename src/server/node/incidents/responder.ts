@@ -1,5 +1,5 @@
 /**
- * Watches changes during their bake time. This node checks every signal on its own samples, and signs a report when one
+ * Watches changes during their bake time. This node checks every metric on its own samples, and signs a report when one
  * goes bad and a change is to blame. The state machine decides what follows: it counts the reports, and uses the
  * rollback that people approved with the change.
  */
@@ -8,17 +8,17 @@ import type { Steps } from '../../../base/steps.js'
 import { features } from '../../../core/approval/index.js'
 import type { LiveChange, Machine } from '../../../domain/queries/index.js'
 import type { MachineEvent } from '../../../core/state-machine/index.js'
-import { chooseAction, type SignalAlert } from '../../../domain/incidents/index.js'
+import { chooseAction, type MetricAlert } from '../../../domain/incidents/index.js'
 import { inRounds } from '../clock.js'
 import { OwnService, PendingStatements, type DetectorOptions } from './own-service.js'
 import type {
   ResponseFacts,
   ResponsePort,
-  SignalFinding,
-  SignalsPort,
+  MetricFinding,
+  MetricsPort,
   Subscription,
 } from '../ports/index.js'
-import { CanaryWatch, samplesBefore, SignalWatches, type BadSignal } from './signal-watches.js'
+import { CanaryWatch, samplesBefore, MetricWatches, type BadMetric } from './signal-watches.js'
 import { BlameContexts, detectionOf } from './detection.js'
 import { logTimeBehindMaxMs } from './limits.js'
 import { withoutReplacedReleases } from './replaced-releases.js'
@@ -28,7 +28,7 @@ const checkEveryMs = 1000
 const retryMs = 5000
 /** Activation times are remembered for this many changes. Older ones fall back to log time. */
 const tookEffectMax = 200
-/** Rates are computed over a window, so a signal can still go bad this long after its cause is gone. */
+/** Rates are computed over a window, so a metric can still go bad this long after its cause is gone. */
 const aftermathMs = 30_000
 /** How far back samples are read from the start of an alert, as its baseline. */
 const pastMs = 30 * 60 * 1000
@@ -40,7 +40,7 @@ interface Topic {
 }
 
 interface ResponderOptions extends DetectorOptions {
-  readonly signals: Pick<SignalsPort, 'list' | 'samplesOf' | 'onSample' | 'roundsOf' | 'readerOf'>
+  readonly signals: Pick<MetricsPort, 'list' | 'samplesOf' | 'onSample' | 'roundsOf' | 'readerOf'>
 }
 
 interface Situation {
@@ -52,20 +52,20 @@ export class Responder implements ResponsePort {
   readonly #options: ResponderOptions
   readonly #service: OwnService
   readonly #pending: PendingStatements<Topic>
-  readonly #watches: SignalWatches
+  readonly #watches: MetricWatches
   readonly #canaries: CanaryWatch
   /** When each change was applied here, in the clock of the samples. */
   readonly #tookEffect = new Map<string, number>()
   /** Changes that can no longer be rolled back, because their paths were written since. */
   readonly #closed = new Set<string>()
-  /** For each signal, the time before which it is not reported again. */
+  /** For each metric, the time before which it is not reported again. */
   readonly #quietUntil = new Map<string, number>()
-  /** Keyed by signal name. */
-  readonly #findings = new Map<string, SignalFinding>()
-  #goodSignals: ReadonlySet<string> = new Set()
+  /** Keyed by metric name. */
+  readonly #findings = new Map<string, MetricFinding>()
+  #goodMetrics: ReadonlySet<string> = new Set()
   #signedCount = 0
   #rolledBackAt = Number.NEGATIVE_INFINITY
-  /** The latest ends of temporary changes, with the signals that their rules watch. */
+  /** The latest ends of temporary changes, with the metrics that their rules watch. */
   readonly #ends: { readonly at: number; readonly watch: readonly string[] }[] = []
   readonly #subscriptions: Subscription[] = []
   #liveAttempts: Steps<ReturnType<Machine['reads']['live']>> | null = null
@@ -76,7 +76,7 @@ export class Responder implements ResponsePort {
     const { signals } = options
     this.#options = options
     this.#service = new OwnService(options, features.automaticRollback)
-    this.#watches = new SignalWatches(signals)
+    this.#watches = new MetricWatches(signals)
     this.#canaries = new CanaryWatch(signals)
     this.#pending = new PendingStatements(options)
   }
@@ -108,9 +108,9 @@ export class Responder implements ResponsePort {
     return { mode, bad: [...this.#findings.values()], comparisons, signed: this.#signedCount }
   }
 
-  /** True if the signal had data at the latest check, and was bad neither in total nor for the units of a stage. */
+  /** True if the metric had data at the latest check, and was bad neither in total nor for the replicas of a stage. */
   isSignalGood(name: string): boolean {
-    return this.#goodSignals.has(name)
+    return this.#goodMetrics.has(name)
   }
 
   #check(): void {
@@ -120,22 +120,22 @@ export class Responder implements ResponsePort {
     const { clock, machine, signals } = this.#options
     const nowMs = clock.monotonicMs()
     const known = signals.list()
-    // Without a signal no change can be blamed.
+    // Without a metric no change can be blamed.
     const changes = known.length === 0 ? [] : this.#liveChanges()
     if (changes === null) {
       this.#cancelRetry()
       this.#cancelRetry = clock.after(0, () => this.#check())
       return
     }
-    const byUnits = this.#canaries.check(changes, known, clock.wallMs())
-    const compared = new Set(byUnits.map(({ facts }) => facts.name))
+    const byReplicas = this.#canaries.check(changes, known, clock.wallMs())
+    const compared = new Set(byReplicas.map(({ facts }) => facts.name))
     const seen = this.#watches.check(clock.wallMs())
-    const all = [...byUnits, ...seen.bad.filter(({ facts }) => !compared.has(facts.name))]
+    const all = [...byReplicas, ...seen.bad.filter(({ facts }) => !compared.has(facts.name))]
     const withData = known.filter(({ state }) => state === 'fresh' || state === 'partial')
     const isBad = (name: string): boolean => all.some(({ facts }) => facts.name === name)
-    this.#goodSignals = new Set(withData.map(({ name }) => name).filter((name) => !isBad(name)))
-    for (const signal of this.#findings.keys()) {
-      if (!all.some(({ facts }) => facts.name === signal)) this.#findings.delete(signal)
+    this.#goodMetrics = new Set(withData.map(({ name }) => name).filter((name) => !isBad(name)))
+    for (const metric of this.#findings.keys()) {
+      if (!all.some(({ facts }) => facts.name === metric)) this.#findings.delete(metric)
     }
     const watched = new Set(changes.flatMap(({ triggers }) => triggers))
     const due = all.filter(
@@ -159,7 +159,7 @@ export class Responder implements ResponsePort {
     return false
   }
 
-  #respond(person: string, bad: BadSignal, { changes, contexts }: Situation): void {
+  #respond(person: string, bad: BadMetric, { changes, contexts }: Situation): void {
     const { machine, signals, mode, log, agreementMs, nodeId: node } = this.#options
     const { facts, alert } = bad
     const { name: signal } = facts
@@ -265,7 +265,7 @@ export class Responder implements ResponsePort {
     }
   }
 
-  /** An end gives signals no time to recover, or one person could put off every rollback with short changes. */
+  /** An end gives metrics no time to recover, or one person could put off every rollback with short changes. */
   #undone(changeId: string): void {
     const { machine, clock } = this.#options
     const { rollback, watch = [] } = machine.reads.delivered(changeId) ?? {}
@@ -274,7 +274,7 @@ export class Responder implements ResponsePort {
   }
 
   /** As after any fresh change, a symptom that begins with an end is not blamed on a change that ran well before it. */
-  #isExplainedByEnd({ facts, alert }: BadSignal, change: LiveChange | undefined): boolean {
+  #isExplainedByEnd({ facts, alert }: BadMetric, change: LiveChange | undefined): boolean {
     const freshSince = alert.since - aftermathMs
     const latest = change?.rollout?.moves.at(-1)?.at ?? change?.at ?? Infinity
     return (
@@ -293,8 +293,8 @@ export class Responder implements ResponsePort {
     }
   }
 
-  /** True while a signal that went bad before or shortly after a rollback still has time to recover. */
-  #mayRecover({ since }: SignalAlert): boolean {
+  /** True while a metric that went bad before or shortly after a rollback still has time to recover. */
+  #mayRecover({ since }: MetricAlert): boolean {
     const { clock, agreementMs } = this.#options
     const isAftermath = since <= this.#rolledBackAt + aftermathMs
     return isAftermath && clock.wallMs() < this.#rolledBackAt + agreementMs
@@ -312,7 +312,7 @@ export class Responder implements ResponsePort {
     if (refusal.code === 'REPLAYED') this.#keepQuiet(topic.signal, logTimeBehindMaxMs)
   }
 
-  #keepQuiet(signal: string, ms: number): void {
-    this.#quietUntil.set(signal, this.#options.clock.monotonicMs() + ms)
+  #keepQuiet(metric: string, ms: number): void {
+    this.#quietUntil.set(metric, this.#options.clock.monotonicMs() + ms)
   }
 }

@@ -3,7 +3,7 @@ import {
   makeDeliveryCheck,
   type Hex16,
   type Id,
-  type Signal,
+  type Metric,
 } from '../../../core/approval/index.js'
 import { invariant } from '../../../base/invariant.js'
 import { maxOf } from '../../../base/lists.js'
@@ -12,45 +12,45 @@ import {
   healthProblemOf,
   silenceOf,
   SourceWatch,
-  UnitComparison,
-  unitsAlertOf,
+  ReplicaComparison,
+  replicasAlertOf,
   type ComparedSource,
   type Culprit,
   type Sample,
   type HealthProblem,
-  type SignalAlert,
+  type MetricAlert,
 } from '../../../domain/incidents/index.js'
 import type { LiveChange, StageMove } from '../../../domain/queries/index.js'
-import type { SignalFacts, SignalsPort, TakenSample } from '../ports/index.js'
+import type { MetricFacts, MetricsPort, TakenSample } from '../ports/index.js'
 import { logTimeBehindMaxMs, valuesBegunMax } from './limits.js'
 import type { ComparisonFacts } from '../ports/status.js'
 
-export interface BadSignal {
-  readonly facts: SignalFacts
-  readonly alert: SignalAlert
-  /** True if an approved rule defines the signal as bad, false if it is only an anomaly. */
+export interface BadMetric {
+  readonly facts: MetricFacts
+  readonly alert: MetricAlert
+  /** True if an approved rule defines the metric as bad, false if it is only an anomaly. */
   readonly isSignedRule: boolean
-  /** Set if the signal is bad in the units that have a change and not in the others. */
+  /** Set if the metric is bad in the replicas that have a change and not in the others. */
   readonly byUnits?: { readonly culprit: Culprit; readonly compared: readonly ComparedSource[] }
 }
 
 interface Seen {
-  readonly bad: readonly BadSignal[]
-  /** The problem of each signal that has data, by name; null if it is healthy. */
+  readonly bad: readonly BadMetric[]
+  /** The problem of each metric that has data, by name; null if it is healthy. */
   readonly problems: ReadonlyMap<string, HealthProblem | null>
 }
 
 interface Watched {
-  readonly signal: Signal
+  readonly signal: Metric
   readonly bySource: Map<string, SourceWatch>
 }
 
-export class SignalWatches {
-  readonly #signals: Pick<SignalsPort, 'list' | 'samplesOf'>
+export class MetricWatches {
+  readonly #metrics: Pick<MetricsPort, 'list' | 'samplesOf'>
   readonly #watched = new Map<string, Watched>()
 
-  constructor(signals: Pick<SignalsPort, 'list' | 'samplesOf'>) {
-    this.#signals = signals
+  constructor(metrics: Pick<MetricsPort, 'list' | 'samplesOf'>) {
+    this.#metrics = metrics
   }
 
   take({ signal, source, sample }: TakenSample): void {
@@ -64,14 +64,14 @@ export class SignalWatches {
     const begun = new SourceWatch({ ...signal, intervalMs: durationMs(signal.interval) })
     watched.bySource.set(source, begun)
     // Replay the stored samples, including this one, to learn the baseline.
-    for (const past of this.#signals.samplesOf(name, source, 0, sample.at)) begun.next(past)
+    for (const past of this.#metrics.samplesOf(name, source, 0, sample.at)) begun.next(past)
   }
 
   check(nowMs: number): Seen {
-    const all = this.#signals.list()
+    const all = this.#metrics.list()
     const names = new Set(all.map(({ name }) => name))
     for (const name of this.#watched.keys()) if (!names.has(name)) this.#watched.delete(name)
-    const bad: BadSignal[] = []
+    const bad: BadMetric[] = []
     const problems = new Map<string, HealthProblem | null>()
     for (const facts of all) {
       const { name, intervalMs, critical } = facts
@@ -84,7 +84,7 @@ export class SignalWatches {
       }))
       const silence = critical ? silenceOf(sources, { intervalMs, nowMs }) : null
       const alert = silence ?? alertOf(sources)
-      // A signal without data is not known to be healthy.
+      // A metric without data is not known to be healthy.
       if (alert !== null || sources.some(({ isHeard }) => isHeard)) {
         problems.set(name, alert ?? healthProblemOf(sources, { intervalMs, nowMs, critical }))
       }
@@ -95,8 +95,8 @@ export class SignalWatches {
     return { bad, problems }
   }
 
-  /** Starts afresh when the signal's document has changed, because other values may be bad under it. */
-  #watchedOf(signal: Signal): Watched {
+  /** Starts afresh when the metric's document has changed, because other values may be bad under it. */
+  #watchedOf(signal: Metric): Watched {
     const known = this.#watched.get(signal.name)
     if (known?.signal === signal) return known
     const watched = { signal, bySource: new Map<string, SourceWatch>() }
@@ -106,14 +106,14 @@ export class SignalWatches {
 }
 
 export const samplesBefore = (
-  signals: Pick<SignalsPort, 'samplesOf'>,
-  { facts, alert }: BadSignal,
+  metrics: Pick<MetricsPort, 'samplesOf'>,
+  { facts, alert }: BadMetric,
   pastMs: number,
 ): ReadonlyMap<string, readonly Sample[]> =>
   new Map(
     facts.sources.map(({ id }) => [
       id,
-      signals.samplesOf(facts.name, id, alert.since - pastMs, alert.latest),
+      metrics.samplesOf(facts.name, id, alert.since - pastMs, alert.latest),
     ]),
   )
 
@@ -122,17 +122,17 @@ interface Compared {
   readonly signal: Id
   readonly source: Id
   /** One comparison for each stage except the last, each with a baseline from before the change. */
-  readonly byStage: readonly UnitComparison[]
+  readonly byStage: readonly ReplicaComparison[]
   readonly stage: number
-  readonly comparison: UnitComparison
+  readonly comparison: ReplicaComparison
   /** Time of the last round (one value per unit) fed to the comparison. */
   seenTo: number
-  /** Set if the nodes select the units: how often they have, and the rounds before the change. */
+  /** Set if the nodes select the replicas: how often they have, and the rounds before the change. */
   readonly selections?: number
   readonly before?: Rounds
 }
 
-type Rounds = ReturnType<SignalsPort['roundsOf']>
+type Rounds = ReturnType<MetricsPort['roundsOf']>
 
 interface LastCheck {
   readonly before: ReadonlyMap<string, Compared>
@@ -140,55 +140,55 @@ interface LastCheck {
 }
 
 interface Harmful {
-  readonly bad: BadSignal
+  readonly bad: BadMetric
   readonly harm: number
 }
 
 interface ComparisonInput {
   readonly change: LiveChange
-  readonly facts: SignalFacts
+  readonly facts: MetricFacts
   readonly source: Id
   readonly move: StageMove
   readonly last: LastCheck
 }
 
 /**
- * Compares units (instances of a service) that have a staged change with those that do not. It uses every signal that
+ * Compares replicas (instances of a service) that have a staged change with those that do not. It uses every metric that
  * may roll the change back and has values per unit (docs/guides/rollback.md).
  */
 export class CanaryWatch {
-  readonly #signals: Pick<SignalsPort, 'roundsOf' | 'readerOf'>
+  readonly #metrics: Pick<MetricsPort, 'roundsOf' | 'readerOf'>
   #compared = new Map<string, Compared>()
   /** Past values processed in this check to start comparisons. */
   #begunWith = 0
 
-  constructor(signals: Pick<SignalsPort, 'roundsOf' | 'readerOf'>) {
-    this.#signals = signals
+  constructor(metrics: Pick<MetricsPort, 'roundsOf' | 'readerOf'>) {
+    this.#metrics = metrics
   }
 
-  /** Processes new rounds, and returns the signals that are bad in the units with a change. */
+  /** Processes new rounds, and returns the metrics that are bad in the replicas with a change. */
   check(
     changes: readonly LiveChange[],
-    signals: readonly SignalFacts[],
+    metrics: readonly MetricFacts[],
     nowMs: number,
-  ): readonly BadSignal[] {
+  ): readonly BadMetric[] {
     const before = this.#compared
     this.#compared = new Map()
     this.#begunWith = 0
-    return signals.flatMap((facts) => {
+    return metrics.flatMap((facts) => {
       const harmful = changes
         .filter(({ triggers }) => triggers.includes(facts.name))
         .flatMap((change) => this.#harmOf(change, facts, { before, nowMs }) ?? [])
-      // Blame only the worst change: it may harm other changes' units too. The rest are checked once it is gone.
+      // Blame only the worst change: it may harm other changes' replicas too. The rest are checked once it is gone.
       const [worst] = harmful.sort((a, b) => b.harm - a.harm)
       return worst === undefined ? [] : [worst.bad]
     })
   }
 
-  /** True if, in every compared source, units without the change have been just as unhealthy since `since`. */
-  isInnocent(changeId: Hex16, signal: Id, since: number): boolean {
+  /** True if, in every compared source, replicas without the change have been just as unhealthy since `since`. */
+  isInnocent(changeId: Hex16, metric: Id, since: number): boolean {
     const compared = [...this.#compared.values()].filter(
-      (one) => one.changeId === changeId && one.signal === signal,
+      (one) => one.changeId === changeId && one.signal === metric,
     )
     return compared.length > 0 && compared.every(({ comparison }) => comparison.suffersAlike(since))
   }
@@ -203,10 +203,10 @@ export class CanaryWatch {
     }))
   }
 
-  #harmOf(change: LiveChange, facts: SignalFacts, last: LastCheck): Harmful | null {
+  #harmOf(change: LiveChange, facts: MetricFacts, last: LastCheck): Harmful | null {
     const { changeId, rollout } = change
     const move = rollout?.moves.at(-1)
-    // In the last stage all units have the change, so there is no control group.
+    // In the last stage all replicas have the change, so there is no control group.
     if (rollout === undefined || move === undefined) return null
     if (move.stage >= rollout.stages.length - 1) return null
     const { unit, critical } = facts
@@ -218,7 +218,7 @@ export class CanaryWatch {
       const { found, isComparing } = this.#compare({ change, facts, source: id, move, last })
       return { id, found, isComparing }
     })
-    const alert = unitsAlertOf(compared, { unit, critical }, last.nowMs)
+    const alert = replicasAlertOf(compared, { unit, critical }, last.nowMs)
     if (alert === null) return null
     const bad = compared.filter(({ id }) => alert.sources.includes(id))
     // The score is at least 1: silence is not tested, and 0 means that a change is only suspected.
@@ -234,7 +234,7 @@ export class CanaryWatch {
     }
   }
 
-  #compare(input: ComparisonInput): UnitComparison {
+  #compare(input: ComparisonInput): ReplicaComparison {
     const { change, facts, source, move, last } = input
     const { changeId } = change
     const signal = facts.name
@@ -263,7 +263,7 @@ export class CanaryWatch {
       ...(selections && { selections: selections.length, before }),
     }
     this.#compared.set(key, compared)
-    for (const round of this.#signals.roundsOf(signal, source, compared.seenTo)) {
+    for (const round of this.#metrics.roundsOf(signal, source, compared.seenTo)) {
       comparison.next(round)
       compared.seenTo = round.at
     }
@@ -271,16 +271,16 @@ export class CanaryWatch {
   }
 
   #roundsBefore({ change, facts, source }: ComparisonInput): Rounds {
-    return this.#signals.roundsOf(facts.name, source, 0).filter(({ at }) => at <= change.at)
+    return this.#metrics.roundsOf(facts.name, source, 0).filter(({ at }) => at <= change.at)
   }
 
-  /** The units of a later stage are not known while the nodes select them, so each selection begins a new comparison. */
+  /** The replicas of a later stage are not known while the nodes select them, so each selection begins a new comparison. */
   #begin(
     { change, facts, source, move }: ComparisonInput,
     before: Rounds,
-  ): readonly UnitComparison[] {
+  ): readonly ReplicaComparison[] {
     const { changeId, rollout } = change
-    const { name: signal, direction, intervalMs, windowMs } = facts
+    const { name: metric, direction, intervalMs, windowMs } = facts
     const { stages = [], seed, selections } = rollout ?? {}
     const compared = stages.slice(0, selections ? move.stage + 1 : -1)
     this.#begunWith += stages.length * before.reduce((sum, { values }) => sum + values.size, 0)
@@ -288,11 +288,11 @@ export class CanaryWatch {
       const moves = stages.slice(0, stage + 1).map((_stage, index) => ({ index }))
       const has = makeDeliveryCheck(
         { changeId, seed, stages, moves, ...(selections && { selections }) },
-        (unit) => this.#signals.readerOf(signal, source, unit),
+        (unit) => this.#metrics.readerOf(metric, source, unit),
       )
-      return new UnitComparison({ direction, has, before, intervalMs, windowMs })
+      return new ReplicaComparison({ direction, has, before, intervalMs, windowMs })
     })
   }
 }
 
-const keyOf = (changeId: Hex16, signal: Id, source: Id): string => `${changeId} ${signal} ${source}`
+const keyOf = (changeId: Hex16, metric: Id, source: Id): string => `${changeId} ${metric} ${source}`

@@ -54,8 +54,8 @@ interface IdentityWatchOptions {
 export class IdentityWatch {
   readonly #options: IdentityWatchOptions
   readonly #setBack: SetBackMembers
-  readonly #copies: Copies
-  readonly #ends = new Map<NodeId, LogEnd>()
+  readonly #copies: IdentityCopies
+  readonly #ends = new Map<NodeId, PeerLogEnd>()
   #cancel: () => void = () => undefined
   readonly #disks: PeerDisks
   readonly #start: NonNullable<DiskReport['start']>
@@ -77,7 +77,7 @@ export class IdentityWatch {
       { ...options, wallMs: () => options.clock.wallMs() },
       this.#disks,
     )
-    this.#copies = new Copies(options)
+    this.#copies = new IdentityCopies(options)
   }
 
   start(): void {
@@ -106,7 +106,7 @@ export class IdentityWatch {
   }
 
   /** Returns the end of the log that a peer has lost, if this process observed the loss itself. */
-  lostBy(peer: NodeId): LogEnd | null {
+  lostBy(peer: NodeId): PeerLogEnd | null {
     return this.#setBack.lostBy(peer)
   }
 
@@ -241,7 +241,7 @@ export class SetBackMembers {
   readonly #acknowledged = new Map<NodeId, Acknowledged>()
   readonly #disks: PeerDisks
   /** Losses that this process observed itself. Reports from peers are not verified. */
-  readonly #lost = new Map<NodeId, LogEnd>()
+  readonly #lost = new Map<NodeId, PeerLogEnd>()
   readonly #known = new Map<NodeId, SetBackReport>()
 
   constructor(ports: SetBackPorts, disks = new PeerDisks()) {
@@ -261,7 +261,7 @@ export class SetBackMembers {
     return [...this.#known.values()]
   }
 
-  lostBy(node: NodeId): LogEnd | null {
+  lostBy(node: NodeId): PeerLogEnd | null {
     return this.#lost.get(node) ?? null
   }
 
@@ -320,23 +320,23 @@ export class SetBackMembers {
   }
 }
 
-export interface LogEnd {
+export interface PeerLogEnd {
   readonly lastTerm: number
   readonly lastIndex: number
 }
 
 /** True if the log `one` is less up to date than `other`, by Raft's rule for votes. */
-function isBehind(one: LogEnd, other: LogEnd): boolean {
+function isBehind(one: PeerLogEnd, other: PeerLogEnd): boolean {
   if (one.lastTerm !== other.lastTerm) return one.lastTerm < other.lastTerm
   return one.lastIndex < other.lastIndex
 }
 
 interface ForgottenEntries {
   /** The end of this node's log before it was set back, as its peers remember it; null if it was not set back. */
-  readonly had: LogEnd | null
-  readonly own: LogEnd
+  readonly had: PeerLogEnd | null
+  readonly own: PeerLogEnd
   /** The log ends of the connected members. */
-  readonly others: readonly LogEnd[]
+  readonly others: readonly PeerLogEnd[]
 }
 
 /**
@@ -370,7 +370,7 @@ interface CopiesPorts {
 }
 
 /** Tracks nodes that were seen as two processes with one identity, because a folder or machine was copied. */
-export class Copies {
+export class IdentityCopies {
   readonly #ports: CopiesPorts
   readonly #seen = new Map<string, { readonly copy: NodeCopy; readonly atMs: number }>()
 

@@ -9,7 +9,7 @@ import {
   issuerOf,
   summaryOf,
   certificatesOrNone,
-  type Identity,
+  type CertificateIdentity,
   type KnownCertificate,
   type LiveIdentity,
   type ReloadResult,
@@ -81,7 +81,7 @@ export async function readGenesis(
   return decoded
 }
 
-export async function readTls(config: NodeConfig): Promise<Identity> {
+export async function readTls(config: NodeConfig): Promise<CertificateIdentity> {
   const read = (key: 'caFile' | 'certificateFile' | 'keyFile'): Promise<string> =>
     readConfigured(config.tls[key], `tls.${key}`).then(decodeLeniently)
   const [ca, certificate, key] = await Promise.all([
@@ -174,7 +174,7 @@ const checkEveryMs = 60_000
 interface OwnCertificatesOptions {
   readonly config: Pick<NodeConfig, 'nodeId' | 'tls'>
   /** The content of the TLS files at startup. */
-  readonly first: Identity
+  readonly first: CertificateIdentity
   readonly clock: Clock
   readonly log: Pick<Logger, 'info' | 'warn'>
 }
@@ -257,7 +257,7 @@ export class OwnCertificates {
 /** Tolerates unusable files. A node started with them is unreachable, which is reported elsewhere. */
 function ownCertificates(
   nodeId: string,
-  { ca, certificate }: Identity,
+  { ca, certificate }: CertificateIdentity,
 ): readonly KnownCertificate[] {
   const authorities = certificatesOrNone(ca)
   const [own] = certificatesOrNone(certificate)

@@ -7,7 +7,7 @@
  * leader.
  */
 import { featureLevelMax } from '../../../core/approval/index.js'
-import type { Identity } from '../../../base/certificates.js'
+import type { CertificateIdentity } from '../../../base/certificates.js'
 import { CountersignError } from '../../../base/errors.js'
 import type { NodeId } from '../../../core/raft/index.js'
 import type { TransferOutcome } from '../../../wire/index.js'
@@ -157,7 +157,7 @@ interface CallerIdentity {
   readonly incarnation: string
   readonly featureLevelMax: number
   readonly clientAddress: string
-  readonly tls: Identity
+  readonly tls: CertificateIdentity
 }
 
 export async function callerIdentityOf(config: NodeConfig): Promise<CallerIdentity> {

@@ -1,6 +1,6 @@
 import { CountersignError } from '../../../base/errors.js'
 import { logIndex, type Message, type NodeId, type Raft } from '../../../core/raft/index.js'
-import type { LogEnd } from './identity-watch.js'
+import type { PeerLogEnd } from './identity-watch.js'
 
 /** The evidence that is saved on disk. The next start finds it and waits for an operator. */
 interface OtherHistory {
@@ -42,7 +42,7 @@ export class HistoryOverwritten extends CountersignError {
 export function findCommittedConflict(
   message: Message,
   raft: Pick<Raft, 'termAt' | 'status'>,
-  lost: LogEnd | null = null,
+  lost: PeerLogEnd | null = null,
 ): HistoryOverwritten | null {
   if (message.kind !== 'append') return null
   const [first] = message.entries

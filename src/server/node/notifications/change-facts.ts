@@ -1,4 +1,4 @@
-/** What every notice says about its change: the difference, the risk, and who is still needed. */
+/** What every notification says about its change: the difference, the risk, and who is still needed. */
 import { everyMember, type Id } from '../../../core/approval/index.js'
 import { membersOf, textOf } from '../../../base/unknown-json.js'
 import {
@@ -21,14 +21,14 @@ import type { ConfigReads } from '../ports/index.js'
 import { pathsListedMax } from './limits.js'
 
 /** Code of higher layers that notices need. */
-export interface NoticeSources {
+export interface NotificationSources {
   /** Returns the difference in one escaped line, or null if that could show a secret. */
   readonly difference: (reads: ConfigReads, change: ChangeSummary) => string | null
 }
 
 export interface ChangeFacts {
   readonly changeId: string
-  /** Nobody knows who reads a channel, so the notice of a restricted change has no title, path, risk or text. */
+  /** Nobody knows who reads a channel, so the notification of a restricted change has no title, path, risk or text. */
   readonly isRestricted: boolean
   /** The usual title of such a change says which values it sets. */
   readonly isPreApproved: boolean
@@ -67,7 +67,7 @@ export interface Needed {
   readonly people: readonly Id[]
 }
 
-export interface Subject {
+export interface NotificationSubject {
   readonly view: ChangeView
   readonly facts: ChangeFacts
   /** The authors of the first and the latest revision, and the person responsible for an agent. */
@@ -82,9 +82,9 @@ const secretFindings: ReadonlySet<string> = new Set([
 
 export function factsOf(
   reads: ConfigReads,
-  sources: NoticeSources,
+  sources: NotificationSources,
   changeId: string,
-): Subject | undefined {
+): NotificationSubject | undefined {
   const view = reads.change(changeId, undefined, 'latest')
   if (view === undefined) return undefined
   const isRestricted = !reads.filterFor(everyMember).seesChange(changeId)

@@ -7,7 +7,7 @@ import { decodeLeniently } from '../../../base/text.js'
 import { fromBase64 } from '../../../core/signing/index.js'
 import { pageUrlOf, type NodeConfig } from '../config/index.js'
 import { bodyOf, formats } from './formats/formats.js'
-import type { Notice, NoticeType } from './notice.js'
+import type { Notification, NotificationType } from './notice.js'
 import { webhookAt, type Webhook } from './webhook.js'
 
 export interface ConfiguredWebhook {
@@ -15,10 +15,10 @@ export interface ConfiguredWebhook {
   /** The same on every node that has this webhook, wherever it is in the list. It holds the secret URL. */
   readonly identity: string
   /** Null means all types. */
-  readonly types: ReadonlySet<NoticeType> | null
-  /** Null means every notice. Otherwise only those about changes whose rules name this channel. */
+  readonly types: ReadonlySet<NotificationType> | null
+  /** Null means every notification. Otherwise only those about changes whose rules name this channel. */
   readonly channel: string | null
-  readonly bodyOf: (notice: Notice) => string
+  readonly bodyOf: (notification: Notification) => string
 }
 
 type WebhooksConfig = Pick<NodeConfig, 'webhooks' | 'advertise' | 'listen'>
@@ -46,9 +46,9 @@ export async function configuredWebhooks(
       return {
         webhook: webhookAt(name, url, key),
         identity: JSON.stringify([url, format, channel, twins]),
-        types: events === undefined ? null : new Set<NoticeType>(events),
+        types: events === undefined ? null : new Set<NotificationType>(events),
         channel,
-        bodyOf: (notice: Notice) => bodyOf(notice, format, audience),
+        bodyOf: (notification: Notification) => bodyOf(notification, format, audience),
       }
     }),
   )

@@ -1,18 +1,18 @@
 /**
- * The notices that need not be sent again. Every node keeps them: the leader tells the others after each delivery, and a
+ * The notifications that need not be sent again. Every node keeps them: the leader tells the others after each delivery, and a
  * node asks the others when it starts or begins to lead. A mark is made only after the receiver's answer, so a lost
- * frame or file costs a duplicate and never a notice.
+ * frame or file costs a duplicate and never a notification.
  */
 import { createHash } from 'node:crypto'
 import type { Clock, DeliveredNotices, PeerNotices } from '../ports/index.js'
-import { handOverMsMax, marksKeptMax, marksToldMax, noticeLifeMs } from './limits.js'
+import { handOverMsMax, marksKeptMax, marksToldMax, notificationLifeMs } from './limits.js'
 
 const askAgainMs = 4000
 const keyLength = 22
 
 /** `webhook` may hold a secret URL, which the digest hides. */
-export function markOf(webhook: string, noticeId: string): string {
-  const digest = createHash('sha256').update(`${webhook}\n${noticeId}`).digest('base64url')
+export function markOf(webhook: string, notificationId: string): string {
+  const digest = createHash('sha256').update(`${webhook}\n${notificationId}`).digest('base64url')
   return digest.slice(0, keyLength)
 }
 
@@ -61,7 +61,7 @@ export class DeliveredMarks {
     for (const peer of this.#peers.ids()) this.#tell(peer, { marks: [{ key, atMs }] })
   }
 
-  /** Marks a notice that is not for this webhook. Any other leader finds that out by itself. */
+  /** Marks a notification that is not for this webhook. Any other leader finds that out by itself. */
   skipped(key: string, atMs: number): void {
     this.#set(key, atMs)
   }
@@ -79,7 +79,7 @@ export class DeliveredMarks {
    */
   refresh(term: number | null): boolean {
     const nowMs = this.#clock.monotonicMs()
-    const before = this.#clock.wallMs() - noticeLifeMs
+    const before = this.#clock.wallMs() - notificationLifeMs
     for (const [key, atMs] of this.#marks) if (atMs < before) this.#marks.delete(key)
     if (term === null) {
       this.#leading = null
@@ -106,7 +106,7 @@ export class DeliveredMarks {
   }
 
   #learn(marks: Marks): void {
-    const latestMs = this.#clock.wallMs() + noticeLifeMs
+    const latestMs = this.#clock.wallMs() + notificationLifeMs
     for (const { key, atMs } of marks.slice(-marksToldMax)) {
       if (this.#marks.size >= marksKeptMax) return
       if (key.length === keyLength && atMs <= latestMs) this.#set(key, atMs)

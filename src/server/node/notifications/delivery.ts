@@ -5,15 +5,15 @@ import { minOf } from '../../../base/lists.js'
 import type { Clock, Random, WebhookFacts } from '../ports/index.js'
 import { markOf, type DeliveredMarks } from './delivered.js'
 import {
-  commentNoticesMax,
+  commentNotificationsMax,
   commentWindowMs,
   deliveryTimeoutMs,
-  noticeLifeMs,
-  noticesWaitingMax,
+  notificationLifeMs,
+  notificationsWaitingMax,
   retryMsMax,
   retryMsMin,
 } from './limits.js'
-import type { Notice, NoticeType } from './notice.js'
+import type { Notification, NotificationType } from './notice.js'
 import { DeliveryRefused } from './webhook.js'
 import type { ConfiguredWebhook } from './configured-webhooks.js'
 
@@ -26,14 +26,14 @@ interface DeliveryOptions extends ConfiguredWebhook {
 }
 
 interface Waiting {
-  readonly notice: Notice
+  readonly notice: Notification
   readonly attempts: number
   /** In monotonic time. */
   readonly dueMs: number
 }
 
 /** One webhook's queue. It sends one request at a time, so a dead receiver costs one connection. Retries go last. */
-export class Delivery {
+export class NotificationDelivery {
   readonly #options: DeliveryOptions
   readonly #waiting = new Map<string, Waiting>()
   /** How many comments of each person were queued, by the start of their window. */
@@ -60,14 +60,14 @@ export class Delivery {
     return { name, waiting: this.#waiting.size, ...this.#counts, isGone: this.#isGone }
   }
 
-  /** Also false while the queue is full. The notice is then offered again later. */
-  wants(id: string, type: NoticeType): boolean {
+  /** Also false while the queue is full. The notification is then offered again later. */
+  wants(id: string, type: NotificationType): boolean {
     if (this.#isGone || this.#options.types?.has(type) === false) return false
-    if (this.#waiting.has(id) || this.#waiting.size >= noticesWaitingMax) return false
+    if (this.#waiting.has(id) || this.#waiting.size >= notificationsWaitingMax) return false
     return !this.#options.marks.has(this.#markOf(id))
   }
 
-  offer(notice: Notice): void {
+  offer(notice: Notification): void {
     if (this.#isStopped || !this.wants(notice.id, notice.type)) return
     const { channel, marks, clock } = this.#options
     const isForChannel = channel === null || notice.change?.channels.includes(channel) === true
@@ -81,7 +81,7 @@ export class Delivery {
   }
 
   age(): void {
-    const before = this.#options.clock.wallMs() - noticeLifeMs
+    const before = this.#options.clock.wallMs() - notificationLifeMs
     for (const start of this.#comments.keys()) {
       if (start + commentWindowMs < before) this.#comments.delete(start)
     }
@@ -120,13 +120,13 @@ export class Delivery {
   }
 
   /** Returns false if the writer of a comment has used up their share of this webhook. */
-  #takeShare({ commenter, at }: Notice): boolean {
+  #takeShare({ commenter, at }: Notification): boolean {
     if (commenter === undefined) return true
     const start = at - (at % commentWindowMs)
     const counts = this.#comments.get(start) ?? new Map<string, number>()
     const count = (counts.get(commenter) ?? 0) + 1
     this.#comments.set(start, counts.set(commenter, count))
-    return count <= commentNoticesMax
+    return count <= commentNotificationsMax
   }
 
   #next(): void {
@@ -212,7 +212,7 @@ export class Delivery {
     )
   }
 
-  /** Pauses all notices to an overloaded receiver, for its Retry-After or with exponential backoff. */
+  /** Pauses all notifications to an overloaded receiver, for its Retry-After or with exponential backoff. */
   #rest(problem: unknown): void {
     if (!(problem instanceof DeliveryRefused && problem.isOverloaded)) {
       this.#overloadedAnswers = 0
@@ -220,7 +220,7 @@ export class Delivery {
     }
     const restMs = problem.waitMs ?? this.#restAfter(this.#overloadedAnswers)
     this.#overloadedAnswers += 1
-    this.#restUntilMs = this.#options.clock.monotonicMs() + Math.min(restMs, noticeLifeMs)
+    this.#restUntilMs = this.#options.clock.monotonicMs() + Math.min(restMs, notificationLifeMs)
   }
 
   /** Logs once when delivery starts to fail, and once when it recovers. */

@@ -1,7 +1,7 @@
-/** Limits and timeouts of notices. See docs/reference/limits.md#webhooks. */
+/** Limits and timeouts of notifications. See docs/reference/limits.md#webhooks. */
 
 /** Time from the event until delivery. Exceeded: the notification is dropped. */
-export const noticeLifeMs = 60 * 60 * 1000
+export const notificationLifeMs = 60 * 60 * 1000
 /** Time for one response. Exceeded: it is retried. */
 // Standard Webhooks recommends it: some receivers work before they answer.
 export const deliveryTimeoutMs = 15_000
@@ -36,17 +36,17 @@ export const quoteLengthMax = 300
 /** The window in which a person's comments are counted. Exceeded: the count starts again. */
 export const commentWindowMs = 10 * 60 * 1000
 /** One person's comments on one change in a window. Exceeded: no notification. */
-export const commentNoticesOfChangeMax = 5
+export const commentNotificationsOfChangeMax = 5
 /** One person's comments for one webhook in a window. Exceeded: no notification. */
-export const commentNoticesMax = 10
+export const commentNotificationsMax = 10
 
 // Users do not meet the rest.
-export const noticesWaitingMax = 1000
-/** Delay between attempts for one notice. It doubles each time, with jitter. */
+export const notificationsWaitingMax = 1000
+/** Delay between attempts for one notification. It doubles each time, with jitter. */
 export const retryMsMin = 1000
 export const retryMsMax = 5 * 60 * 1000
-/** The failed units that the notice of a rollback names. */
-export const unitsNamedMax = 5
+/** The failed replicas that the notification of a rollback names. */
+export const replicasNamedMax = 5
 /** The paths that a chat message shows, and the people that it names or mentions. */
 export const pathsShownMax = 3
 export const peopleNamedMax = 20

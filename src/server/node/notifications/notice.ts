@@ -1,4 +1,4 @@
-/** A notice before it gets the format of a webhook, and how an event becomes one. */
+/** A notification before it gets the format of a webhook, and how an event becomes one. */
 import type { Id } from '../../../core/approval/index.js'
 import { shortId } from '../../../base/short-id.js'
 import { truncate } from '../../../base/wording.js'
@@ -8,31 +8,36 @@ import { escapeLine } from '../../../domain/wording/index.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { WebhookEvent } from '../config/index.js'
 import type { ConfigReads } from '../ports/index.js'
-import { factsOf, type ChangeFacts, type NoticeSources, type Subject } from './change-facts.js'
-import { noticeLifeMs, quoteLengthMax, usersTextLengthMax } from './limits.js'
-import { quotedTitle, say, withUsersText, type Phrase } from './phrase.js'
+import {
+  factsOf,
+  type ChangeFacts,
+  type NotificationSources,
+  type NotificationSubject,
+} from './change-facts.js'
+import { notificationLifeMs, quoteLengthMax, usersTextLengthMax } from './limits.js'
+import { quotedTitle, say, withUsersText, type NotificationPhrase } from './phrase.js'
 
-export type NoticeType = WebhookEvent
+export type NotificationType = WebhookEvent
 type Data = Readonly<Record<string, Json>>
 
 /** Apart from `data`, its texts have no control or invisible characters. */
-export interface Notice {
+export interface Notification {
   /** Derived from the event, so it is the same on every node and in every attempt. */
   readonly id: string
-  readonly type: NoticeType
+  readonly type: NotificationType
   /** Log time. */
   readonly at: number
   readonly clusterName: string
-  readonly sentence: Phrase
+  readonly sentence: NotificationPhrase
   /** For programs. It never holds a value. */
   readonly data: Data
-  /** Absent in a notice about a node. */
+  /** Absent in a notification about a node. */
   readonly change?: ChangeFacts
   /** The people who should act on it. */
   readonly to: readonly Id[]
   /** The start of a comment, or of the reason for a rejection. It may quote values. */
   readonly quote?: string
-  /** The writer of a comment, whose share of notices it uses. */
+  /** The writer of a comment, whose share of notifications it uses. */
   readonly commenter?: Id
 }
 
@@ -44,23 +49,23 @@ export interface NodeContact {
   readonly configurationIndex: number
 }
 
-export interface NoticeScan {
+export interface NotificationScan {
   readonly reads: ConfigReads
-  readonly sources: NoticeSources
+  readonly sources: NotificationSources
   readonly nowMs: number
-  /** What this node has heard of the units of the changes in `overdueChanges`. */
+  /** What this node has heard of the replicas of the changes in `overdueChanges`. */
   readonly adoptions?: ReadonlyMap<string, Adoption | undefined>
-  /** The changes whose units have been unwell for long enough to tell people. */
+  /** The changes whose replicas have been unwell for long enough to tell people. */
   readonly unwell?: readonly OngoingIncident[]
   readonly contact?: NodeContact
   /** True while the request for approval of a change should wait for its trial. */
   readonly awaitsTrial?: (changeId: string) => boolean
-  /** True if the notice still has to be sent. Other notices are not built. */
-  readonly isNew: (id: string, type: NoticeType) => boolean
+  /** True if the notification still has to be sent. Other notices are not built. */
+  readonly isNew: (id: string, type: NotificationType) => boolean
 }
 
-export interface NoticeEvent {
-  readonly type: NoticeType
+export interface NotificationEvent {
+  readonly type: NotificationType
   /** Index of the entry that caused the event, or that opened the change. */
   readonly index: number
   /** Distinguishes the events of one entry. */
@@ -69,9 +74,9 @@ export interface NoticeEvent {
   readonly at: number
 }
 
-/** What a notice says about its change. */
-export interface Wording {
-  readonly sentence: Phrase
+/** What a notification says about its change. */
+export interface NotificationWording {
+  readonly sentence: NotificationPhrase
   readonly data?: Data
   readonly to?: readonly Id[]
   readonly quote?: string | undefined
@@ -79,22 +84,25 @@ export interface Wording {
 }
 
 /** `name` is the subject of a sentence, such as `The change 5c1f09aa "More results"`. */
-export type Word = (name: Phrase, subject: Subject) => Wording
+export type NotificationWord = (
+  name: NotificationPhrase,
+  subject: NotificationSubject,
+) => NotificationWording
 
-export function nodeNotice(
-  scan: NoticeScan,
-  event: NoticeEvent,
-  { sentence, data }: Pick<Wording, 'sentence' | 'data'>,
-): readonly Notice[] {
+export function nodeNotification(
+  scan: NotificationScan,
+  event: NotificationEvent,
+  { sentence, data }: Pick<NotificationWording, 'sentence' | 'data'>,
+): readonly Notification[] {
   const head = headOf(scan, event)
   return head === null ? [] : [{ ...head, sentence, data: { ...head.data, ...data }, to: [] }]
 }
 
-export function changeNotice(
-  scan: NoticeScan,
-  event: NoticeEvent & { readonly changeId: string },
-  word: Word,
-): readonly Notice[] {
+export function changeNotification(
+  scan: NotificationScan,
+  event: NotificationEvent & { readonly changeId: string },
+  word: NotificationWord,
+): readonly Notification[] {
   const { reads, sources } = scan
   const { changeId } = event
   const head = headOf(scan, event)
@@ -125,21 +133,24 @@ function printable(text: string, lengthMax: number): string {
   return truncate(escapeLine(truncate(text, lengthMax)), lengthMax)
 }
 
-/** Returns null if the event is too old, or needs no notice any more. */
+/** Returns null if the event is too old, or needs no notification any more. */
 function headOf(
-  { reads, nowMs, isNew }: NoticeScan,
-  event: NoticeEvent,
-): Pick<Notice, 'id' | 'type' | 'at' | 'clusterName' | 'data'> | null {
+  { reads, nowMs, isNew }: NotificationScan,
+  event: NotificationEvent,
+): Pick<Notification, 'id' | 'type' | 'at' | 'clusterName' | 'data'> | null {
   const { type, index, at } = event
-  if (at < nowMs - noticeLifeMs) return null
+  if (at < nowMs - notificationLifeMs) return null
   const { clusterId, clusterName } = reads.status()
-  const id = noticeIdOf(reads, event)
+  const id = notificationIdOf(reads, event)
   if (!isNew(id, type)) return null
   const data = { clusterId, clusterName, index }
   return { id, type, at, clusterName: escapeLine(clusterName), data }
 }
 
 /** Dots separate the parts of the signed text, so the id must have none. */
-export function noticeIdOf(reads: ConfigReads, { type, index, key }: NoticeEvent): string {
+export function notificationIdOf(
+  reads: ConfigReads,
+  { type, index, key }: NotificationEvent,
+): string {
   return [reads.status().clusterId.slice(0, 16), index, key, type.replace('.', '-')].join('-')
 }

@@ -7,12 +7,12 @@ import { ofConversation, type Conversations } from './events/conversation.js'
 import { ofIncident } from './events/incidents.js'
 import { ofSilentNodes, ofUnhealthyNode } from './events/nodes.js'
 import { ofPause, ofStages } from './events/rollouts.js'
-import { ofMissingRecovery, ofMissingReports, ofUnwellUnits } from './events/units.js'
+import { ofMissingRecovery, ofMissingReports, ofUnwellReplicas } from './events/units.js'
 import { scannedMax } from './limits.js'
-import type { Notice, NoticeScan } from './notice.js'
+import type { Notification, NotificationScan } from './notice.js'
 import { ofComingExpiry, ofSuspension } from './events/standing.js'
 
-export interface Scan extends NoticeScan {
+export interface Scan extends NotificationScan {
   /** Changes to look at besides the newest: those that were updated recently, or whose deadline is near. */
   readonly others: ReadonlySet<string>
   readonly conversations: Conversations
@@ -21,13 +21,13 @@ export interface Scan extends NoticeScan {
 }
 
 /** Entries may be applied between steps. What a scan misses because of that, the next one finds. */
-export function* noticesIn(scan: Scan): Steps<readonly Notice[]> {
+export function* notificationsIn(scan: Scan): Steps<readonly Notification[]> {
   const { reads } = scan
-  const found: (readonly Notice[])[] = []
+  const found: (readonly Notification[])[] = []
   for (const incident of yield* paced(() => reads.incidents({ limit: scannedMax }))) {
     found.push(yield* inSteps(scan, incident, [ofIncident, ofMissingRecovery]))
   }
-  for (const one of scan.unwell ?? []) found.push(yield* inSteps(scan, one, [ofUnwellUnits]))
+  for (const one of scan.unwell ?? []) found.push(yield* inSteps(scan, one, [ofUnwellReplicas]))
   for (const changeId of changeIdsIn(scan)) found.push(yield* inSteps(scan, changeId, [ofReview]))
   for (const episode of reads.healing().episodes) found.push(ofUnhealthyNode(scan, episode))
   found.push(ofSilentNodes(scan))
@@ -45,12 +45,12 @@ export function* noticesIn(scan: Scan): Steps<readonly Notice[]> {
   return found.flat()
 }
 
-/** Paces the notices of one subject. A scan gives out each notice only once, so later attempts reuse its answers. */
+/** Paces the notifications of one subject. A scan gives out each notification only once, so later attempts reuse its answers. */
 function* inSteps<Subject>(
   scan: Scan,
   subject: Subject,
-  builders: readonly ((scan: Scan, subject: Subject) => readonly Notice[])[],
-): Steps<readonly Notice[]> {
+  builders: readonly ((scan: Scan, subject: Subject) => readonly Notification[])[],
+): Steps<readonly Notification[]> {
   const taken = new Set<string>()
   let mayRead = false
   const repeatable: Scan = {
@@ -61,12 +61,12 @@ function* inSteps<Subject>(
       return taken.has(id)
     },
   }
-  const notices = yield* paced(() => builders.flatMap((build) => build(repeatable, subject)))
+  const notifications = yield* paced(() => builders.flatMap((build) => build(repeatable, subject)))
   yield 0
-  return notices
+  return notifications
 }
 
-function ofReview(scan: Scan, idPrefix: string): readonly Notice[] {
+function ofReview(scan: Scan, idPrefix: string): readonly Notification[] {
   const { reads, conversations, mayRead } = scan
   return reads
     .changes({ idPrefix, limit: 1 })

@@ -1,5 +1,5 @@
 /**
- * Sends notices to webhooks while this node leads. Notices are derived from the applied state, so they need no
+ * Sends notices to webhooks while this node leads. Notifications are derived from the applied state, so they need no
  * outbox: a new leader sends those of the last hour that no node knows to be delivered, with the same ids.
  */
 import type { Logger } from 'pino'
@@ -18,22 +18,27 @@ import type {
   Subscription,
   WebhookFacts,
 } from '../ports/index.js'
-import type { NoticeSources } from './change-facts.js'
+import type { NotificationSources } from './change-facts.js'
 import type { ConfiguredWebhook } from './configured-webhooks.js'
 import { DeliveredMarks, type Marks } from './delivered.js'
-import { Delivery } from './delivery.js'
+import { NotificationDelivery } from './delivery.js'
 import { Conversations } from './events/conversation.js'
 import { overdueChanges, untoldOf } from './events/units.js'
-import { expiryNoticeMsMax, noticesWaitingMax, touchedMax, unwellPatienceMs } from './limits.js'
-import type { NodeContact, Notice, NoticeType } from './notice.js'
-import { noticesIn } from './notices.js'
+import {
+  expiryNoticeMsMax,
+  notificationsWaitingMax,
+  touchedMax,
+  unwellPatienceMs,
+} from './limits.js'
+import type { NodeContact, Notification, NotificationType } from './notice.js'
+import { notificationsIn } from './notices.js'
 import { TrialWaits } from './trial-waits.js'
 
 /** Polling interval. Some notices become due without any entry. */
 const scanEveryMs = 5000
 /** Delay after an event, so that its immediate consequences are sent with it. */
 const gatherMs = 200
-/** Polling interval while a notice waits for a trial. */
+/** Polling interval while a notification waits for a trial. */
 const waitingScanEveryMs = 1000
 const changesOfOneRead = 16
 
@@ -43,8 +48,8 @@ export interface NotifierOptions {
   readonly peers: PeerNotices
   /** Keeps the marks of delivered notices over a restart. */
   readonly disk: { readonly saved: Marks; save(marks: Marks): Promise<void> }
-  readonly sources: NoticeSources
-  /** Returns what everybody may know of the units of a change. */
+  readonly sources: NotificationSources
+  /** Returns what everybody may know of the replicas of a change. */
   readonly adoption: (changeId: string) => Promise<Adoption | undefined>
   readonly incidents: {
     readonly ongoing: readonly OngoingIncident[]
@@ -68,7 +73,7 @@ interface Due {
 
 export class Notifier {
   readonly #options: NotifierOptions
-  readonly #deliveries: readonly Delivery[]
+  readonly #deliveries: readonly NotificationDelivery[]
   readonly #marks: DeliveredMarks
   readonly #conversations = new Conversations()
   readonly #trialWaits: TrialWaits
@@ -90,7 +95,7 @@ export class Notifier {
     this.#marks = marks
     this.#trialWaits = new TrialWaits(options.clock, options.isBeingTried)
     this.#deliveries = options.webhooks.map(
-      (webhook) => new Delivery({ ...options, ...webhook, marks, leads }),
+      (webhook) => new NotificationDelivery({ ...options, ...webhook, marks, leads }),
     )
   }
 
@@ -166,10 +171,10 @@ export class Notifier {
       return role === 'leader' ? gatherMs : scanEveryMs
     }
     try {
-      const notices = await this.#newNotices(await this.#due())
+      const notifications = await this.#newNotifications(await this.#due())
       for (const delivery of this.#deliveries) {
         delivery.age()
-        for (const notice of notices) delivery.offer(notice)
+        for (const notification of notifications) delivery.offer(notification)
       }
     } catch (thrown) {
       log.debug(
@@ -205,14 +210,19 @@ export class Notifier {
     return { nowMs, changeIds: [...touched, ...nearDeadline], adoptions, unwell }
   }
 
-  #isWanted(id: string, type: NoticeType): boolean {
+  #isWanted(id: string, type: NotificationType): boolean {
     return this.#deliveries.some((delivery) => delivery.wants(id, type))
   }
 
-  /** Reads only a few whole changes at once, because a new leader may have hundreds of notices to build. */
-  async #newNotices({ nowMs, changeIds, adoptions, unwell }: Due): Promise<readonly Notice[]> {
+  /** Reads only a few whole changes at once, because a new leader may have hundreds of notifications to build. */
+  async #newNotifications({
+    nowMs,
+    changeIds,
+    adoptions,
+    unwell,
+  }: Due): Promise<readonly Notification[]> {
     const { node, sources, timeSlices } = this.#options
-    const notices: Notice[] = []
+    const notifications: Notification[] = []
     const taken = new Set<string>()
     const fixed = {
       sources,
@@ -228,7 +238,7 @@ export class Notifier {
     for (;;) {
       const most = read + changesOfOneRead
       const mayRead = (): boolean => read < most && ++read > 0
-      const isNew = (id: string, type: NoticeType): boolean => {
+      const isNew = (id: string, type: NotificationType): boolean => {
         if (read === most || taken.has(id)) return false
         if (!this.#isWanted(id, type)) return false
         taken.add(id)
@@ -236,11 +246,11 @@ export class Notifier {
       }
       // The read is linearizable, because a deposed or lagging leader must send nothing.
       const { value: steps } = await node.read('linearizable', (reads) =>
-        noticesIn({ ...fixed, reads, isNew, mayRead }),
+        notificationsIn({ ...fixed, reads, isNew, mayRead }),
       )
-      pushAll(notices, await timeSlices.run(steps))
-      if (read < most || read >= noticesWaitingMax || this.#isStopped) {
-        return notices.sort((a, b) => a.at - b.at)
+      pushAll(notifications, await timeSlices.run(steps))
+      if (read < most || read >= notificationsWaitingMax || this.#isStopped) {
+        return notifications.sort((a, b) => a.at - b.at)
       }
     }
   }

@@ -7,29 +7,34 @@ export interface UsersText {
   readonly isTitle?: true
 }
 
-export type Phrase = readonly (string | UsersText)[]
+export type NotificationPhrase = readonly (string | UsersText)[]
 
 /** A template tag. Strings and numbers count as our own words: only ids and names of a fixed form may be among them. */
 export function say(
   words: TemplateStringsArray,
-  ...values: readonly (string | number | Phrase)[]
-): Phrase {
+  ...values: readonly (string | number | NotificationPhrase)[]
+): NotificationPhrase {
   return words.flatMap((word, at) => {
     const value = values[at] ?? []
     return [word, ...(typeof value === 'object' ? value : [String(value)])]
   })
 }
 
-export const quotedTitle = (text: string): Phrase => [{ text, isQuoted: true, isTitle: true }]
-export const unquoted = (text: string): Phrase => [{ text, isQuoted: false }]
+export const quotedTitle = (text: string): NotificationPhrase => [
+  { text, isQuoted: true, isTitle: true },
+]
+export const unquoted = (text: string): NotificationPhrase => [{ text, isQuoted: false }]
 
-export function withUsersText(phrase: Phrase, change: (text: string) => string): Phrase {
+export function withUsersText(
+  phrase: NotificationPhrase,
+  change: (text: string) => string,
+): NotificationPhrase {
   return phrase.map((part) =>
     typeof part === 'string' ? part : { ...part, text: change(part.text) },
   )
 }
 
-export function plainText(phrase: Phrase): string {
+export function plainText(phrase: NotificationPhrase): string {
   const textOf = ({ text, isQuoted }: UsersText): string => (isQuoted ? `"${text}"` : text)
   return phrase.map((part) => (typeof part === 'string' ? part : textOf(part))).join('')
 }

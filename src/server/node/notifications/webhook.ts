@@ -1,4 +1,4 @@
-/** Posts a notice according to the Standard Webhooks specification, version 1.0.0. */
+/** Posts a notification according to the Standard Webhooks specification, version 1.0.0. */
 import { createHmac } from 'node:crypto'
 import http from 'node:http'
 import https from 'node:https'
@@ -14,7 +14,7 @@ export interface Webhook {
   /** The host of the URL, for logs and metrics. The rest of the URL may be secret. */
   readonly name: string
   /** Rejects if delivery fails: with {@link DeliveryRefused} for an HTTP error, or with the signal's reason as the cause. */
-  send(notice: Post, sentMs: number, signal: AbortSignal): Promise<void>
+  send(notification: Post, sentMs: number, signal: AbortSignal): Promise<void>
 }
 
 export class DeliveryRefused extends Error {
@@ -46,10 +46,11 @@ function waitOf(retryAfter: string | null, nowMs: number): number | null {
 export function webhookAt(name: string, url: string, key: Uint8Array | null): Webhook {
   return {
     name,
-    async send(notice, sentMs, signal) {
-      const own = key === null ? { 'webhook-id': notice.id } : signedHeaders(notice, sentMs, key)
+    async send(notification, sentMs, signal) {
+      const own =
+        key === null ? { 'webhook-id': notification.id } : signedHeaders(notification, sentMs, key)
       const headers = { 'content-type': 'application/json', 'user-agent': 'node', ...own }
-      const { status, retryAfter } = await post(url, { headers, signal, body: notice.body })
+      const { status, retryAfter } = await post(url, { headers, signal, body: notification.body })
       if (status < 200 || status >= 300) throw new DeliveryRefused(status, retryAfter, sentMs)
     },
   }

@@ -27,7 +27,7 @@ export type {
   DifferingNode,
   EntryReads,
   PresentState,
-  ReceiptLevel,
+  ServedReceiptLevel,
   ReceiptOptions,
   Subscription,
   WatchBatch,
@@ -82,13 +82,13 @@ export type {
   RepairFacts,
   ResponseFacts,
   ResponsePort,
-  SignalFacts,
-  SignalFinding,
-  SignalsPort,
+  MetricFacts,
+  MetricFinding,
+  MetricsPort,
   SnapshotFacts,
   TakenSample,
   Tracing,
-  UnitsPort,
+  ReplicasPort,
   WebhookFacts,
 } from './status.js'
 
@@ -147,7 +147,7 @@ export interface NodePort {
 
 /** The review of what services will get (docs/reference/trials.md#the-review-of-services). */
 export interface ServiceReviewPort {
-  /** Learns from a verified report how its units read. */
+  /** Learns from a verified report how its replicas read. */
   hear(report: ReportBody): void
   /** Takes the id of a change, or a proposal that would be accepted. Everybody who may see that may see the result. */
   warnings(of: string | Command): Promise<readonly string[]>

@@ -1,6 +1,6 @@
 import type { CertificateSummary } from '../../../base/certificates.js'
 import type { CountersignError } from '../../../base/errors.js'
-import type { Range } from '../../../base/prefixes.js'
+import type { PathRange } from '../../../base/prefixes.js'
 import type { ReadMode } from '../../../core/approval/index.js'
 import type { Message, NodeId } from '../../../core/raft/index.js'
 import type {
@@ -107,7 +107,7 @@ export type SignedRoot = Content<'cosignature'>
 /** A message signed by a node's analyser or detector, with the attachments that it names by digest. */
 export type Statement = Content<'statement'>
 
-/** Reports of units that one node passes to another, and the signers of those that it has turned away. */
+/** Reports of replicas that one node passes to another, and the signers of those that it has turned away. */
 export type PassedReports = Content<'reports'>
 
 /** One kind of message between the nodes, for a part that starts after the node. */
@@ -197,6 +197,6 @@ export interface Peers {
 }
 
 /** How a watcher says that it reads. */
-export interface WatchMode extends Range {
+export interface WatchMode extends PathRange {
   readonly mode?: ReadMode
 }

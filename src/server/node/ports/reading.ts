@@ -1,5 +1,5 @@
 import type { Reader, ReadMode } from '../../../core/approval/index.js'
-import type { Range } from '../../../base/prefixes.js'
+import type { PathRange } from '../../../base/prefixes.js'
 import type { NodeId } from '../../../core/raft/index.js'
 import {
   type ReadFilter,
@@ -34,7 +34,7 @@ export interface WatchSubscription extends Subscription {
   isCatchingUp?(): boolean
 }
 
-export interface WatchRequest extends Range {
+export interface WatchRequest extends PathRange {
   /** Deliver activations after this revision. Default: from now on. */
   readonly afterRevision?: number
   /** The name that the watching service gives itself. */
@@ -111,7 +111,7 @@ export type EntryReads = Pick<ConfigReads, 'get' | 'paths' | 'touched' | 'histor
  * - `certified`: cosigned by a quorum of the nodes
  * - `witnessed`: also cosigned by the external witnesses
  */
-export type ReceiptLevel = 'promised' | 'certified' | 'witnessed'
+export type ServedReceiptLevel = 'promised' | 'certified' | 'witnessed'
 
 /** Synchronous reads of the local state, which may be stale. Used for access control. */
 export interface PresentState extends Pick<ConfigReads, 'get' | 'list' | 'filterFor'> {
@@ -120,7 +120,7 @@ export interface PresentState extends Pick<ConfigReads, 'get' | 'list' | 'filter
 }
 
 export interface ReceiptOptions {
-  readonly level: ReceiptLevel
+  readonly level: ServedReceiptLevel
   readonly consistency: Consistency
   /** Include the lineage (proof of keys and rules since genesis) even if not required. An edge serves what it has. */
   readonly lineage?: boolean

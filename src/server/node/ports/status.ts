@@ -1,4 +1,4 @@
-import type { Reader, Signal, SignalSource } from '../../../core/approval/index.js'
+import type { Reader, Metric, MetricSource } from '../../../core/approval/index.js'
 import type { KnownCertificate } from '../../../base/certificates.js'
 import type { Steps } from '../../../base/steps.js'
 import type {
@@ -6,9 +6,9 @@ import type {
   NodeHealth,
   Round,
   Sample,
-  UnitsVerdict,
+  ReplicasVerdict,
 } from '../../../domain/incidents/index.js'
-import type { KnownUnit } from '../../../domain/rollouts/index.js'
+import type { KnownReplica } from '../../../domain/rollouts/index.js'
 import type { NodeId, RaftStatus } from '../../../core/raft/index.js'
 import type { Envelope } from '../../../core/signing/index.js'
 import type { MachineStatus } from '../../../domain/queries/index.js'
@@ -195,7 +195,7 @@ export interface HealthPort {
 
 export interface SourceFacts {
   readonly id: string
-  readonly kind: SignalSource['kind']
+  readonly kind: MetricSource['kind']
   /** `waiting`: the first sample is not overdue yet. `missing`: no sample for three intervals. */
   readonly state: 'fresh' | 'waiting' | 'missing'
   readonly last: Sample | null
@@ -204,17 +204,17 @@ export interface SourceFacts {
   readonly ageMs: number | null
   /** A recent error, if any. */
   readonly problem: string | null
-  /** Units that reported in the latest interval; null if the source has no values per unit. */
+  /** Replicas that reported in the latest interval; null if the source has no values per replica. */
   readonly units: number | null
 }
 
-export interface SignalFacts {
+export interface MetricFacts {
   readonly name: string
   readonly unit: string
-  readonly direction: Signal['direction']
+  readonly direction: Metric['direction']
   readonly critical: boolean
   readonly intervalMs: number
-  /** The longest range in the queries that give values per unit. Samples within it share their requests. */
+  /** The longest range in the queries that give values per replica. Samples within it share their requests. */
   readonly windowMs?: number
   /** `partial`: some sources are missing, but not all. */
   readonly state: 'fresh' | 'partial' | 'waiting' | 'missing'
@@ -222,14 +222,14 @@ export interface SignalFacts {
   readonly failing: boolean
   /** Set if it is missing and has never had a sample: when this node began to listen. */
   readonly blindSince?: number
-  readonly threshold?: NonNullable<Signal['threshold']>
+  readonly threshold?: NonNullable<Metric['threshold']>
   /** Set while the signal is bad, whether or not a change is blamed. `since` is the time of the first bad sample. */
   readonly alert?: { readonly since: number; readonly why: string }
   readonly sources: readonly SourceFacts[]
 }
 
 export interface TakenSample {
-  readonly signal: Signal
+  readonly signal: Metric
   readonly source: string
   readonly sample: Sample
 }
@@ -240,15 +240,15 @@ export interface Exporter {
   take(body: Uint8Array, format: 'protobuf' | 'json'): void
 }
 
-export interface SignalsPort {
+export interface MetricsPort {
   /** Sorted by name. */
-  list(): readonly SignalFacts[]
+  list(): readonly MetricFacts[]
   /** Returns samples oldest first, with both ends inclusive. Empty for a source that is not collected here. */
   samplesOf(signal: string, source: string, from: number, to: number): readonly Sample[]
-  /** Returns the values per unit after that time, oldest first. Empty if the source has none. */
+  /** Returns the values per replica after that time, oldest first. Empty if the source has none. */
   roundsOf(signal: string, source: string, after: number): readonly Round[]
-  /** Returns a unit (a service instance) as a configuration reader, with the labels of its metrics. */
-  readerOf(signal: string, source: string, unit: string): Reader | undefined
+  /** Returns a replica (a service instance) as a configuration reader, with the labels of its metrics. */
+  readerOf(signal: string, source: string, replica: string): Reader | undefined
   /** Calls `listener` for every sample accepted from now on, in order for each source. */
   onSample(listener: (taken: TakenSample) => void): { close(): void }
   /** Returns each sample's outcome. Rejects on a bad message or signer, and with UNKNOWN_SIGNAL or NOT_A_POSTER. */
@@ -258,7 +258,7 @@ export interface SignalsPort {
 }
 
 /** A signal that is bad now, and for which a change may be rolled back. */
-export interface SignalFinding {
+export interface MetricFinding {
   readonly signal: string
   /** Time of the first bad sample. */
   readonly since: number
@@ -270,7 +270,7 @@ export interface SignalFinding {
   readonly action: 'rollback' | 'freeze' | null
 }
 
-export interface ComparisonFacts extends UnitsVerdict {
+export interface ComparisonFacts extends ReplicasVerdict {
   readonly changeId: string
   readonly signal: string
   readonly source: string
@@ -280,7 +280,7 @@ export interface ComparisonFacts extends UnitsVerdict {
 
 export interface ResponseFacts {
   readonly mode: 'act' | 'watch'
-  readonly bad: readonly SignalFinding[]
+  readonly bad: readonly MetricFinding[]
   readonly comparisons: readonly ComparisonFacts[]
   /** Statements signed since the start. */
   readonly signed: number
@@ -290,13 +290,13 @@ export interface ResponsePort {
   facts(): ResponseFacts
 }
 
-/** What this node has heard of the units that read the configuration. */
-export interface UnitsPort {
+/** What this node has heard of the replicas that read the configuration. */
+export interface ReplicasPort {
   /** Returns the same array until something is heard or changes. */
-  units(): Steps<readonly KnownUnit[]>
-  /** False while units may be missing because the node has just started. Conclude nothing until then. */
+  units(): Steps<readonly KnownReplica[]>
+  /** False while replicas may be missing because the node has just started. Conclude nothing until then. */
   isComplete(): boolean
-  /** When the node began to listen. It knows nothing of the units that ended before. */
+  /** When the node began to listen. It knows nothing of the replicas that ended before. */
   listensSince(): number
 }
 

@@ -2,7 +2,7 @@
 import { CountersignError } from '../../../base/errors.js'
 import { noPauses, type TimeSlices } from '../../../base/time-slices.js'
 import { StateIndexer, type RecordSource } from '../../../core/state-machine/index.js'
-import type { AppliedPoint, StateStore, StateWrite, SnapshotRecord } from '../../storage/index.js'
+import type { AppliedPoint, StateStore, StoreWrite, SnapshotRecord } from '../../storage/index.js'
 
 type Portions = AsyncIterable<readonly SnapshotRecord[]> | Iterable<readonly SnapshotRecord[]>
 
@@ -77,7 +77,7 @@ async function derive(
   portions: Portions,
   { applied, meanwhile, timeSlices }: Derivation,
 ): Promise<boolean> {
-  const write = async (writes: readonly StateWrite[]): Promise<void> => {
+  const write = async (writes: readonly StoreWrite[]): Promise<void> => {
     for (let at = 0; at < writes.length; at += recordsAtOnce) {
       await store.write(writes.slice(at, at + recordsAtOnce), meanwhile)
     }

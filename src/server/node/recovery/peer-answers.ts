@@ -32,7 +32,7 @@ import { unprovenBytesMax } from '../limits.js'
 const portionBytesMax = 1024 * 1024
 
 /** The answering node's log, or its undamaged part. */
-export interface ServedLog {
+export interface PeerServedLog {
   /** Returns intact durable entries from `first` on; empty only if `first` is not available. */
   entries(first: LogIndex, bytesMax: number): Promise<readonly Entry[]>
   holding(index: LogIndex, term: Term | null): Holding
@@ -40,7 +40,7 @@ export interface ServedLog {
 
 interface FetchSources {
   readonly snapshots: SnapshotStore
-  readonly log: ServedLog
+  readonly log: PeerServedLog
   /** Null while the audit log cannot be read. */
   readonly audit: ServedAuditLog | null
   /** Absent if the asking peer may not have them. */
@@ -101,7 +101,7 @@ function unreadable(thrown: unknown): never {
 }
 
 async function* entryAnswers(
-  log: ServedLog,
+  log: PeerServedLog,
   query: Extract<FetchQuery, { kind: 'entries' }>,
 ): AsyncGenerator<FetchAnswer> {
   let next = query.from
@@ -134,7 +134,7 @@ export function storedEntries(
 }
 
 /** The log of a running node. Each entry is verified when it is written or read. */
-export function servedLogOf(raft: Raft): ServedLog {
+export function servedLogOf(raft: Raft): PeerServedLog {
   return {
     entries: (first, bytesMax) => Promise.resolve(raft.durableEntries(first, bytesMax)),
     /**

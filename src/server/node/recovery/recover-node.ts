@@ -17,7 +17,7 @@ import type { BegunEpoch } from '../../../core/state-machine/index.js'
 import type {
   AuditLeaf,
   AuditLogStore,
-  EpochStart,
+  StoredEpochStart,
   LogStore,
   OpenedStores,
   RecoveredLog,
@@ -158,7 +158,12 @@ function configurationAt(
 }
 
 /** Returns the snapshot from which each node of a restored cluster starts, in place of genesis. */
-export function restoredStart({ body, records, stateDigest, leaves }: BegunEpoch): EpochStart {
+export function restoredStart({
+  body,
+  records,
+  stateDigest,
+  leaves,
+}: BegunEpoch): StoredEpochStart {
   const { configuration } = genesisSnapshotOf(body)
   const index = logIndex(body.index)
   const snapshot = { index, term: term(body.term), configuration, configurationIndex: index }

@@ -27,14 +27,14 @@ import type { FetchAnswer, FetchQuery } from '../../../wire/index.js'
 import { Pause } from '../clock.js'
 import type { Clock, PeerEvents, PeerMember, Peers, RepairFacts } from '../ports/index.js'
 import { SnapshotTrust, type SnapshotTrustPorts } from '../snapshots/snapshot-trust.js'
-import { answerFetch, type ServedLog } from './peer-answers.js'
+import { answerFetch, type PeerServedLog } from './peer-answers.js'
 
 /** Delay after a round in which no peer could help. */
 const roundGapMs = 1000
 
 export interface RepairStorage {
   repair(report: DamageReport, sources: RepairSources): Promise<RepairOutcome>
-  storedLog(report: DamageReport): ServedLog
+  storedLog(report: DamageReport): PeerServedLog
 }
 
 export interface RepairModeOptions {

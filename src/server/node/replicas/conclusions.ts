@@ -1,4 +1,4 @@
-/** What this node concludes about one change from the reports of its units. */
+/** What this node concludes about one change from the reports of its replicas. */
 import {
   durationMs,
   type Hex16,
@@ -17,19 +17,19 @@ import {
   filterEach,
   firstHarmOf,
   lackOf,
-  lacksUnit,
+  lacksReplica,
   recoveryOf,
   reportersOf,
   selectionOf,
-  standingsOf,
+  progressOfReplicas,
   runningSince,
   hasUnheardPlaces,
   settled,
   survivorsOf,
   type Criteria,
-  type Failure,
+  type StageFailure,
   type Ruling,
-  type Sight,
+  type SurveySight,
   type StageHold,
   isHeldByCallers,
   namesInNeed,
@@ -40,35 +40,35 @@ import {
   isOutweighed,
   namesForServices,
   type Reporters,
-  type Standing,
+  type ReplicaProgress,
 } from '../../../domain/rollouts/index.js'
 import type { RecentChange } from './recent-changes.js'
 
-export type Tally = Pick<
+export type ConclusionTally = Pick<
   TallyBody,
   'verdict' | 'selection' | 'counts' | 'since' | 'harmedAt' | 'cured'
 >
 
 export type Conclusion =
-  | { readonly kind: 'failure'; readonly failure: Failure }
-  | { readonly kind: 'tally'; readonly tally: Tally }
+  | { readonly kind: 'failure'; readonly failure: StageFailure }
+  | { readonly kind: 'tally'; readonly tally: ConclusionTally }
 
-export interface Situation extends Sight {
+export interface ResponderSituation extends SurveySight {
   readonly rulingOn: (changeId: Hex16) => Ruling | undefined
   readonly isSignalGood: (name: Id) => boolean
   /** True while the requests of some service point to harm by this change. */
   readonly isSuspect: (changeId: Hex16) => boolean
-  /** True if units of the change have failed recently. Its recovery is then followed however late it comes. */
+  /** True if replicas of the change have failed recently. Its recovery is then followed however late it comes. */
   readonly hasHarmed?: (changeId: Hex16) => boolean
 }
 
-/** After this time, a rollback has recovered if as many units as the rule asks for have the old values. */
+/** After this time, a rollback has recovered if as many replicas as the rule asks for have the old values. */
 const waitForAllMs = 60_000
 /** The recovery from an older rollback is not followed. */
 const followRecoveryMs = 60 * 60 * 1000
 /** The longest time for which a node doubts that silence is the fault of a change. */
 const silenceWaitMsMax = 30_000
-/** The selected units may only seem gone: after a network failure, a restarted node hears them one by one. */
+/** The selected replicas may only seem gone: after a network failure, a restarted node hears them one by one. */
 const selectAgainAfterMs = 5000
 /** The step of a delivery that has been undone. */
 const afterRollback = -1
@@ -83,7 +83,7 @@ interface Evidence {
 export class Conclusions {
   /** Since when the current stage of each change has had its evidence, and at which step of its delivery. */
   readonly #good = new Map<Hex16, Evidence>()
-  /** Since when the current stage of each change has lacked a unit. */
+  /** Since when the current stage of each change has lacked a replica. */
   readonly #emptySince = new Map<Hex16, Ms>()
   readonly #harmedAt = new Map<Hex16, Ms>()
   /** From when silence counts against each change. Infinity while it is no failure. */
@@ -119,7 +119,7 @@ export class Conclusions {
     this.#emptySince.clear()
   }
 
-  *about(change: RecentChange, situation: Situation): Steps<Conclusion | null> {
+  *about(change: RecentChange, situation: ResponderSituation): Steps<Conclusion | null> {
     const found = yield* this.#conclude(change, situation)
     if (typeof found !== 'string') {
       this.#holds.delete(change.changeId)
@@ -130,7 +130,10 @@ export class Conclusions {
     return null
   }
 
-  *#conclude(change: RecentChange, situation: Situation): Steps<Conclusion | StageHold | null> {
+  *#conclude(
+    change: RecentChange,
+    situation: ResponderSituation,
+  ): Steps<Conclusion | StageHold | null> {
     const { changeId, reach, delivery, reports, rollback } = change
     const { nowMs, history } = situation
     const isRecovering = rollback !== undefined && change.wants.includes('recovered')
@@ -142,8 +145,8 @@ export class Conclusions {
     const criteria = { delivery, applied: terms.applied, history }
     const isWatched = isRecovering || (reports !== undefined && reach.isRollingOut)
     const counts = countingReporters(situation.reads, terms)
-    // Most changes only bake, and need no look at the healthy units.
-    const some = yield* standingsOf(reach, isWatched ? situation.units : situation.troubled)
+    // Most changes only bake, and need no look at the healthy replicas.
+    const some = yield* progressOfReplicas(reach, isWatched ? situation.units : situation.troubled)
     let reporters = yield* reportersOf(some, counts, criteria)
     const blamed = yield* filterInSteps(allOf(reporters), (one) => countsAgainst(one, history))
     if (blamed.length > 0) {
@@ -172,7 +175,7 @@ export class Conclusions {
     const hasCallers = yield* isHeldByCallers(causes, reach, reporters, situation)
     // A service that is down for lack of the change must get it, and its callers may fail for just that reason.
     if (hasCallers && !kinds.includes('forward')) return 'callers'
-    // Such a stage cannot pass, but it still selects units of the other services, which may fail too.
+    // Such a stage cannot pass, but it still selects replicas of the other services, which may fail too.
     if (kinds.includes('outweighed')) this.#good.delete(changeId)
     // A unit that an accident has ended, and that has been replaced, will never come back.
     else if (blamed.length > 0 && !kinds.includes('early'))
@@ -188,10 +191,10 @@ export class Conclusions {
   }
 
   /**
-   * When a network fails or returns, units do not fall silent or come back at the same moment. So silence must last half
+   * When a network fails or returns, replicas do not fall silent or come back at the same moment. So silence must last half
    * as long again if it was no failure at first, or if a relay reports it and hides when the others were last heard.
    */
-  #isCertain(changeId: Hex16, { failed, restsOnSilence }: Failure, nowMs: Ms): boolean {
+  #isCertain(changeId: Hex16, { failed, restsOnSilence }: StageFailure, nowMs: Ms): boolean {
     const known = this.#silenceCountsAt.get(changeId)
     const isRelayed = failed.some(({ unit }) => unit.signer !== unit.person)
     if (!restsOnSilence || (known === undefined && !isRelayed)) return true
@@ -208,7 +211,7 @@ export class Conclusions {
     nowMs: Ms,
   ): Steps<Conclusion | null> {
     const harmedAt = this.#harmedAt.get(changeId)
-    const survivors: (readonly Standing[])[] = []
+    const survivors: (readonly ReplicaProgress[])[] = []
     for (const own of reporters) survivors.push(yield* survivorsOf(own, rollback?.index))
     const isAnyLeft = survivors.some(({ length }) => length > 0)
     const isEnough = {
@@ -221,7 +224,7 @@ export class Conclusions {
       this.#good.delete(changeId)
       return null
     }
-    // The recovery is dated from when the units ran again, and signed once they have lasted.
+    // The recovery is dated from when the replicas ran again, and signed once they have lasted.
     const sinceMs = this.#goodSince(changeId, afterRollback, nowMs)
     if (!isEnough[yield* recoveryOf(yield* settled(survivors), criteria)]) return null
     const harm = harmedAt === undefined ? {} : { harmedAt: Math.floor(harmedAt) }
@@ -253,7 +256,7 @@ export class Conclusions {
     }: RecentChange,
     reporters: Reporters,
     criteria: Criteria,
-    { nowMs, isSignalGood, reads, rulingOn }: Situation,
+    { nowMs, isSignalGood, reads, rulingOn }: ResponderSituation,
   ): Steps<Conclusion | StageHold | null> {
     const { moves, stages = [], selections = [] } = delivery
     const [stage, next] = stages.slice(moves.length - 1)
@@ -261,7 +264,7 @@ export class Conclusions {
     const untried = wants.includes('select')
       ? yield* namesForServices(reach, reporters, { named: [], isGuarded: true })
       : []
-    const isEmpty = untried.length > 0 || (yield* lacksUnit(reporters, delivery))
+    const isEmpty = untried.length > 0 || (yield* lacksReplica(reporters, delivery))
     const emptySinceMs = this.#emptySince.get(changeId) ?? nowMs
     if (isEmpty) this.#emptySince.set(changeId, emptySinceMs)
     else this.#emptySince.delete(changeId)
@@ -302,7 +305,7 @@ export class Conclusions {
     const lastedMs = (yield* runningSince(reporters, delivery)) + bakeMs
     // A stage that something else holds, such as a pause, cannot pass before that ends.
     this.#expectPass(changeId, Math.max(dueMs, lastedMs, wants.includes('pass') ? 0 : nowMs))
-    // Units must be heard after the stage's time, so that one that has just died cannot pass it.
+    // Replicas must be heard after the stage's time, so that one that has just died cannot pass it.
     if (nowMs < dueMs || !wants.includes('pass')) return null
     if ((yield* lackOf(reporters, criteria, dueMs)) !== null) return null
     if (nowMs < lastedMs) return null
@@ -317,6 +320,10 @@ export class Conclusions {
   }
 }
 
-function tallyOf(verdict: Tally['verdict'], reporters: Reporters, sinceMs: Ms): Tally {
+function tallyOf(
+  verdict: ConclusionTally['verdict'],
+  reporters: Reporters,
+  sinceMs: Ms,
+): ConclusionTally {
   return { verdict, counts: countsOf(allOf(reporters)), since: Math.floor(sinceMs) }
 }

@@ -3,24 +3,24 @@ import type { Hex16, Ms } from '../../../core/approval/index.js'
 import { eachInSteps, filterInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
 import { HarmRecord } from '../../../domain/incidents/index.js'
-import { Reach, type KnownUnit } from '../../../domain/rollouts/index.js'
-import type { Situation } from './conclusions.js'
+import { Reach, type KnownReplica } from '../../../domain/rollouts/index.js'
+import type { ResponderSituation } from './conclusions.js'
 import type { RecentChange } from './recent-changes.js'
 
-/** A failed unit that is being restarted reports no problem for a while. */
+/** A failed replica that is being restarted reports no problem for a while. */
 const restartingMsMax = 2 * 60 * 1000
-/** A recovery is awaited for this long after the rollback, or after a unit was last seen to fail. */
+/** A recovery is awaited for this long after the rollback, or after a replica was last seen to fail. */
 const awaitedMsMax = 60 * 60 * 1000
-/** Every recent change is compared with the troubled units, so an outage of a large fleet is sampled. */
+/** Every recent change is compared with the troubled replicas, so an outage of a large fleet is sampled. */
 const sampledPerServiceMax = 32
 
-type Sight = Pick<Situation, 'nowMs' | 'units' | 'troubled' | 'history' | 'reads'>
+type Sight = Pick<ResponderSituation, 'nowMs' | 'units' | 'troubled' | 'history' | 'reads'>
 
 export class HarmRecords {
   #records = new Map<Hex16, HarmRecord>()
   /** When each name in the sample last had a problem. */
   readonly #troubledAt = new Map<string, Ms>()
-  /** A `Reach` that is asked about a sample forgets the hashes of all other units, so these are copies. */
+  /** A `Reach` that is asked about a sample forgets the hashes of all other replicas, so these are copies. */
   readonly #reaches = new WeakMap<Reach, Reach>()
 
   of(changeId: Hex16): ReturnType<HarmRecord['outcome']> {
@@ -39,10 +39,10 @@ export class HarmRecords {
         const isTooLate = nowMs > Math.max(rollback.at, record.seenAt) + awaitedMsMax
         if (isTooLate || !wants.includes('recovered')) continue
       }
-      const units = rollback === undefined ? sample : sight.units
+      const replicas = rollback === undefined ? sample : sight.units
       const copy = this.#reaches.get(reach) ?? new Reach(reach.change)
       this.#reaches.set(reach, copy)
-      yield* record.observe(units, { reach: copy, reports, reads, history, nowMs })
+      yield* record.observe(replicas, { reach: copy, reports, reads, history, nowMs })
       // Trouble that was over before the rollback is no part of its incident.
       const lasts = !record.isOver() && nowMs < record.seenAt + restartingMsMax
       if (rollback !== undefined || lasts) records.set(changeId, record)
@@ -50,7 +50,7 @@ export class HarmRecords {
     this.#records = records
   }
 
-  *#sample({ nowMs, units, troubled }: Sight): Steps<readonly KnownUnit[]> {
+  *#sample({ nowMs, units, troubled }: Sight): Steps<readonly KnownReplica[]> {
     const taken = new Map<string, number>()
     yield* eachInSteps(troubled, ({ unit, signer, person, reads, problem }) => {
       const service = `${signer} ${person} ${problem?.kind ?? ''} ${reads.join(' ')}`

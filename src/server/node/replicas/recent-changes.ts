@@ -1,4 +1,4 @@
-/** The changes that reports of units are compared with, and when this node applied them. */
+/** The changes that reports of replicas are compared with, and when this node applied them. */
 import type { Hex16 } from '../../../core/approval/index.js'
 import { maxOf } from '../../../base/lists.js'
 import { paced } from '../../../base/pacing.js'

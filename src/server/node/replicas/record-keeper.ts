@@ -1,23 +1,23 @@
-/** Watches the units of the changes that may be promoted, and signs this node's records of them (docs/guides/rollouts.md#promote-a-change). */
+/** Watches the replicas of the changes that may be promoted, and signs this node's records of them (docs/guides/rollouts.md#promote-a-change). */
 import {
   features,
   limits,
   type Hex16,
   type Ms,
   type Revision,
-  type UnitCounts,
+  type ReplicaCounts,
 } from '../../../core/approval/index.js'
 import { filterInSteps } from '../../../base/lists-in-steps.js'
 import { maxOf } from '../../../base/lists.js'
 import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
 import type { TimeSlices } from '../../../base/time-slices.js'
-import { Reach, type KnownUnit } from '../../../domain/rollouts/index.js'
+import { Reach, type KnownReplica } from '../../../domain/rollouts/index.js'
 import type { RecordedSource } from '../../../domain/queries/index.js'
 import { inRounds } from '../clock.js'
 import { OwnService, type DetectorOptions } from '../incidents/own-service.js'
-import type { UnitsPort } from '../ports/index.js'
-import { lookAtUnits, SourceRecord } from './source-record.js'
+import type { ReplicasPort } from '../ports/index.js'
+import { lookAtReplicas, SourceRecord } from './source-record.js'
 
 const checkEveryMs = 1000
 /** After a longer gap between two rounds the node has stood still, and has not watched that time. */
@@ -31,7 +31,7 @@ const saved = { parts: 4, everyMsMin: 60 * 60 * 1000 }
 const olderMax = 200
 
 interface RecordKeeperOptions extends DetectorOptions {
-  readonly units: UnitsPort
+  readonly units: ReplicasPort
   readonly isInTouch: () => boolean
   readonly timeSlices: Pick<TimeSlices, 'run'>
 }
@@ -85,14 +85,14 @@ export class RecordKeeper {
     const nowMs = Math.floor(clock.monotonicMs())
     const passedMs = nowMs - this.#lookedMs > gapMsMax ? 0 : nowMs - this.#lookedMs
     this.#lookedMs = nowMs
-    const due: (readonly [Watched, UnitCounts])[] = []
-    let known: readonly KnownUnit[] | undefined
+    const due: (readonly [Watched, ReplicaCounts])[] = []
+    let known: readonly KnownReplica[] | undefined
     for (const watched of this.#watched.values()) {
       const { source, reach, counter } = watched
       if (source.isRollingOut) continue
       known ??= yield* units.units()
-      const readers = yield* filterInSteps(known, (unit) => reach.isReadBy(unit))
-      const sight = yield* lookAtUnits(source, reach, readers, machine.reads)
+      const readers = yield* filterInSteps(known, (replica) => reach.isReadBy(replica))
+      const sight = yield* lookAtReplicas(source, reach, readers, machine.reads)
       counter.add(sight.units, passedMs, source)
       if (hasNews(watched) && nowMs >= this.#quietUntil(watched)) due.push([watched, sight.counts])
       yield 0
@@ -145,7 +145,7 @@ export class RecordKeeper {
     return sentMs + (waits ? this.#options.agreementMs : resendAfterMs)
   }
 
-  #send(person: string, { source, own, counter }: Watched, counts: UnitCounts): void {
+  #send(person: string, { source, own, counter }: Watched, counts: ReplicaCounts): void {
     const { clock, node } = this.#options
     const { changeId, contentDigest, delivery } = source.change
     // Records are ordered by this time, and the clock may have been set back.

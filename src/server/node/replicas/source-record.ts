@@ -1,5 +1,5 @@
-/** Counts how long the units of one change have been healthy, as far as this node has watched them (docs/guides/rollouts.md#promote-a-change). */
-import type { Ms, UnitCounts, UnitRecord } from '../../../core/approval/index.js'
+/** Counts how long the replicas of one change have been healthy, as far as this node has watched them (docs/guides/rollouts.md#promote-a-change). */
+import type { Ms, ReplicaCounts, HealthRecord } from '../../../core/approval/index.js'
 import { filterInSteps } from '../../../base/lists-in-steps.js'
 import { maxOf } from '../../../base/lists.js'
 import type { Steps } from '../../../base/steps.js'
@@ -7,39 +7,43 @@ import {
   allOf,
   countingReporters,
   reportersOf,
-  standingsOf,
-  type KnownUnit,
+  progressOfReplicas,
+  type KnownReplica,
   type Reach,
 } from '../../../domain/rollouts/index.js'
 import type { MachineReads, RecordedSource } from '../../../domain/queries/index.js'
 
-export interface Sight {
-  /** `behind`: too few units run the values, and not because they fail. */
+export interface SourceSight {
+  /** `behind`: too few replicas run the values, and not because they fail. */
   readonly units: 'well' | 'unwell' | 'behind' | 'absent'
-  readonly counts: UnitCounts
+  readonly counts: ReplicaCounts
 }
 
-export function* lookAtUnits(
+export function* lookAtReplicas(
   { reports, change: { delivery }, revision }: RecordedSource,
   reach: Reach,
-  units: readonly KnownUnit[],
+  replicas: readonly KnownReplica[],
   reads: Pick<MachineReads, 'get'>,
-): Steps<Sight> {
-  const readers = yield* filterInSteps(yield* standingsOf(reach, units), ({ unit, state }) => {
-    if (state === 'elsewhere' || unit.isReplaced === true) return false
-    if (unit.problem === undefined)
-      return unit.presence === 'reporting' || unit.presence === 'unknown'
-    // A unit that failed on earlier values, and never got these, says nothing about them.
-    return (
-      Math.max(unit.revision, unit.problem.revision) >= revision || unit.problem.kind !== 'failing'
-    )
-  })
+): Steps<SourceSight> {
+  const readers = yield* filterInSteps(
+    yield* progressOfReplicas(reach, replicas),
+    ({ unit, state }) => {
+      if (state === 'elsewhere' || unit.isReplaced === true) return false
+      if (unit.problem === undefined)
+        return unit.presence === 'reporting' || unit.presence === 'unknown'
+      // A replica that failed on earlier values, and never got these, says nothing about them.
+      return (
+        Math.max(unit.revision, unit.problem.revision) >= revision ||
+        unit.problem.kind !== 'failing'
+      )
+    },
+  )
   const history = { changes: [], revisionAt: (time: Ms) => reach.loggedAt(time) }
   const criteria = { delivery, applied: reports.applied, history }
   const isCounting = countingReporters(reads, reports)
   const reporters = yield* reportersOf(readers, isCounting, criteria)
-  const count = (some: readonly (typeof readers)[number][]): UnitCounts => {
-    // A unit that a rolled-back change never reached has had the restored values all along.
+  const count = (some: readonly (typeof readers)[number][]): ReplicaCounts => {
+    // A replica that a rolled-back change never reached has had the restored values all along.
     const others = some.filter(
       ({ state, unit }) =>
         unit.isSettling ?? (state !== 'applied' && (state !== 'unreached' || unit.problem)),
@@ -56,32 +60,32 @@ export function* lookAtUnits(
   if (counts.reached > 0) return { units: 'well', counts }
   // Replicas that are still down from earlier values have not tried these, and are no absent service either.
   const { length: down } = yield* filterInSteps(
-    units,
-    (unit) =>
-      unit.problem !== undefined &&
-      unit.presence !== 'left' &&
-      unit.isReplaced !== true &&
-      isCounting(unit),
+    replicas,
+    (replica) =>
+      replica.problem !== undefined &&
+      replica.presence !== 'left' &&
+      replica.isReplaced !== true &&
+      isCounting(replica),
   )
   return down === 0
     ? { units: 'absent', counts }
     : { units: 'behind', counts: { ...counts, reached: down } }
 }
 
-/** After a failure the units must be healthy for this long in a row, so that a crash loop collects no time. */
+/** After a failure the replicas must be healthy for this long in a row, so that a crash loop collects no time. */
 const recoveryMsMax = 60_000
 
 export class SourceRecord {
-  record: UnitRecord
-  #last: Sight['units'] | undefined
+  record: HealthRecord
+  #last: SourceSight['units'] | undefined
   #recoveredMs = 0
 
-  constructor(record: UnitRecord) {
+  constructor(record: HealthRecord) {
     this.record = record
   }
 
   /** Time counts only between two sights that agree. */
-  add(units: Sight['units'], passedMs: Ms, { needsUnit, timesMs }: RecordedSource): void {
+  add(units: SourceSight['units'], passedMs: Ms, { needsUnit, timesMs }: RecordedSource): void {
     const { record } = this
     const ms = units === this.#last ? passedMs : 0
     this.#last = units
@@ -92,7 +96,7 @@ export class SourceRecord {
       const counts = units === 'well' || (units === 'absent' && !needsUnit)
       if (counts) this.record = { ...record, wellMs: record.wellMs + ms }
     } else if (units === 'well') {
-      // Only healthy units end a failure. It is not over because the failed ones are forgotten.
+      // Only healthy replicas end a failure. It is not over because the failed ones are forgotten.
       this.#recoveredMs += ms
       if (this.#recoveredMs < Math.min(recoveryMsMax, maxOf(timesMs))) return
       this.record = { ...record, units, wellMs: record.wellMs + this.#recoveredMs }

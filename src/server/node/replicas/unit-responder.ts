@@ -1,9 +1,14 @@
 /**
- * Signs what this node concludes from the reports of units: the tallies that select and pass stages and end incidents,
+ * Signs what this node concludes from the reports of replicas: the tallies that select and pass stages and end incidents,
  * and the detections that ask for a rollback. The state machine counts them.
  */
 import { randomBytes } from 'node:crypto'
-import { features, predates, unitReportsTrigger, type Hex16 } from '../../../core/approval/index.js'
+import {
+  features,
+  predates,
+  replicaReportsTrigger,
+  type Hex16,
+} from '../../../core/approval/index.js'
 import { filterInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
 import type { TimeSlices } from '../../../base/time-slices.js'
@@ -11,32 +16,32 @@ import {
   findOutsideCauses,
   isFailing,
   Verdicts,
-  type KnownUnit,
+  type KnownReplica,
   type RollbackObstacle,
   type ServiceRequests,
   type StageHold,
   type Turn,
   type TurnQuestion,
-  type Verdict,
+  type RolloutVerdict,
   firstHarmOf,
   firstOf,
   blamedRequestsText,
   stragglerOf,
-  type Failure,
+  type StageFailure,
 } from '../../../domain/rollouts/index.js'
 import { encodeDetached, messageDigest, type JsonObject } from '../../../core/signing/index.js'
 import type { MachineEvent } from '../../../core/state-machine/index.js'
 import { inRounds } from '../clock.js'
 import { logTimeBehindMaxMs } from '../incidents/limits.js'
 import { OwnService, type DetectorOptions } from '../incidents/own-service.js'
-import type { Statement, Subscription, UnitsPort } from '../ports/index.js'
-import { Conclusions, type Situation, type Tally } from './conclusions.js'
+import type { Statement, Subscription, ReplicasPort } from '../ports/index.js'
+import { Conclusions, type ResponderSituation, type ConclusionTally } from './conclusions.js'
 import { HarmRecords } from './harm-records.js'
 import { RecentChanges, type RecentChange } from './recent-changes.js'
 
 const checkEveryMs = 500
-/** A check looks at every unit, so with more than these it runs in every second round. */
-const manyUnits = 2000
+/** A check looks at every replica, so with more than these it runs in every second round. */
+const manyReplicas = 2000
 const resendAfterMs = 2000
 /** This stays below what the leader takes from one node, and leaves room for detections. */
 const talliesInRoundMax = 2
@@ -48,13 +53,13 @@ const selectGap = { first: 1 / 64, longest: 1 / 4 }
 const certainPpm = 1_000_000
 
 /** Tallies are signed in `watch` mode too, or no stage could pass. */
-interface UnitResponderOptions extends Omit<DetectorOptions, 'key'> {
+interface ReplicaResponderOptions extends Omit<DetectorOptions, 'key'> {
   /** A node without a detector's key signs nothing, and still has verdicts for those who ask it. */
   readonly key: DetectorOptions['key'] | null
-  readonly units: UnitsPort
+  readonly units: ReplicasPort
   /** False while this node knows no leader. Silence may then be its own. */
   readonly isInTouch: () => boolean
-  /** True if the signal has data, and this node sees no problem in it. */
+  /** True if the metric has data, and this node sees no problem in it. */
   readonly isSignalGood: (name: string) => boolean
   readonly timeSlices: Pick<TimeSlices, 'run'>
 }
@@ -76,8 +81,8 @@ type Sign = (
 
 const isTally = ({ gist }: Said): boolean => gist !== 'rollback' && gist !== 'freeze'
 
-export class UnitResponder {
-  readonly #options: UnitResponderOptions
+export class ReplicaResponder {
+  readonly #options: ReplicaResponderOptions
   readonly #service: OwnService | null
   readonly #verdicts = new Verdicts()
   readonly #recent: RecentChanges
@@ -97,7 +102,7 @@ export class UnitResponder {
   #subscription: Subscription | null = null
   #cancel: () => void = () => undefined
 
-  constructor(options: UnitResponderOptions) {
+  constructor(options: ReplicaResponderOptions) {
     this.#options = options
     const { key } = options
     this.#service = key && new OwnService({ ...options, key }, features.unitReports)
@@ -128,7 +133,7 @@ export class UnitResponder {
     this.#subscription = null
   }
 
-  verdictOn(changeId: Hex16): Verdict | undefined {
+  verdictOn(changeId: Hex16): RolloutVerdict | undefined {
     return this.#isWatching ? this.#verdicts.about(changeId)?.verdict : undefined
   }
 
@@ -140,8 +145,8 @@ export class UnitResponder {
     return this.#isWatching ? this.#verdicts.requests.alarms : new Map()
   }
 
-  requestsPerSecond(unit: KnownUnit): number | undefined {
-    return this.#verdicts.requests.requestsPerSecond(unit)
+  requestsPerSecond(replica: KnownReplica): number | undefined {
+    return this.#verdicts.requests.requestsPerSecond(replica)
   }
 
   holdOn(changeId: Hex16): StageHold | undefined {
@@ -166,17 +171,17 @@ export class UnitResponder {
 
   *#check(): Steps<void> {
     const { units, machine, isInTouch, isSignalGood, clock } = this.#options
-    // Completeness is asked before the list begins, and the changes are read after it, so that no unit is ahead of them.
+    // Completeness is asked before the list begins, and the changes are read after it, so that no replica is ahead of them.
     const isComplete = units.isComplete()
     const known = yield* units.units()
-    this.#skipsRound = known.length > manyUnits
+    this.#skipsRound = known.length > manyReplicas
     const troubled = yield* filterInSteps(
       known,
-      (unit) =>
-        unit.problem !== undefined ||
-        (unit.stops?.length ?? 0) > 1 ||
-        isFailing(unit) ||
-        unit.comparison !== undefined,
+      (replica) =>
+        replica.problem !== undefined ||
+        (replica.stops?.length ?? 0) > 1 ||
+        isFailing(replica) ||
+        replica.comparison !== undefined,
     )
     this.#isWatching = known.length > 0 && isComplete && isInTouch()
     if (!this.#isWatching) {
@@ -196,7 +201,7 @@ export class UnitResponder {
       history,
       machine.reads,
     )
-    const situation: Situation = {
+    const situation: ResponderSituation = {
       nowMs,
       listensSince: units.listensSince(),
       units: known,
@@ -222,7 +227,7 @@ export class UnitResponder {
     )
   }
 
-  *#respond(changes: readonly RecentChange[], situation: Situation): Steps<void> {
+  *#respond(changes: readonly RecentChange[], situation: ResponderSituation): Steps<void> {
     const service = this.#service
     const person = service?.person() ?? null
     if (service === null || person === null || service.isPending()) {
@@ -277,11 +282,11 @@ export class UnitResponder {
     return { gist, statement: sign(), signedMs: nowMs, sentMs: -resendAfterMs }
   }
 
-  #tally(sign: Sign, change: RecentChange, tally: Tally): Said | null {
+  #tally(sign: Sign, change: RecentChange, tally: ConclusionTally): Said | null {
     const { changeId, contentDigest, delivery, tallies } = change
     const { verdict, selection, counts, ...times } = tally
     const stage = delivery.moves.length - 1
-    const textOf = (one: Pick<Tally, 'selection'>): string =>
+    const textOf = (one: Pick<ConclusionTally, 'selection'>): string =>
       JSON.stringify([one.selection?.cutPpm, one.selection?.units])
     const own = tallies.find((one) => one.node === this.#options.nodeId && one.verdict === verdict)
     if (own !== undefined && (verdict !== 'select' || textOf(own) === textOf(tally))) return null
@@ -324,11 +329,11 @@ export class UnitResponder {
     this.#selected.set(changeId, { atMs: clock.monotonicMs(), gapMs })
   }
 
-  #detection(sign: Sign, change: RecentChange, failure: Failure): Said | null {
+  #detection(sign: Sign, change: RecentChange, failure: StageFailure): Said | null {
     const { clock, mode, log, nodeId } = this.#options
     const { changeId, contentDigest, triggers, until = Infinity, mayFreeze } = change
     const nowMs = clock.wallMs()
-    if (!triggers.includes(unitReportsTrigger) || nowMs >= until) return null
+    if (!triggers.includes(replicaReportsTrigger) || nowMs >= until) return null
     if (clock.monotonicMs() < (this.#quietUntil.get(changeId) ?? 0)) return null
     const { requests } = failure
     const why = requests
@@ -347,12 +352,12 @@ export class UnitResponder {
         to: Math.ceil(nowMs),
       }
       const stragglers = firstOf(failure.failed.flatMap((one) => stragglerOf(one) ?? []))
-      // Only those who may read all this get the units' reasons.
+      // Only those who may read all this get the replicas' reasons.
       const named = failure.failed.filter(({ unit }) =>
         stragglers.some((one) => one.unit === unit.unit),
       )
       const reads = [...new Set(named.flatMap(({ unit }) => unit.reads))]
-      const found = { node: nodeId, signal: unitReportsTrigger, ...times, why, reads }
+      const found = { node: nodeId, signal: replicaReportsTrigger, ...times, why, reads }
       const evidence = encodeDetached(
         { format: 1, ...found, stragglers: stragglers.map((one) => ({ ...one })) },
         randomBytes(16).toString('hex'),
@@ -360,7 +365,7 @@ export class UnitResponder {
       const body = {
         changeId,
         contentDigest,
-        trigger: unitReportsTrigger,
+        trigger: replicaReportsTrigger,
         action,
         sources: ['units'],
         ...times,
@@ -374,7 +379,7 @@ export class UnitResponder {
 
   #applied(event: MachineEvent): void {
     if (event.kind === 'detected') {
-      const isOwn = event.node === this.#options.nodeId && event.trigger === unitReportsTrigger
+      const isOwn = event.node === this.#options.nodeId && event.trigger === replicaReportsTrigger
       if (isOwn) this.#keepQuiet(event.changeId)
     } else if (event.kind === 'tallied') {
       const isOwn = event.node === this.#options.nodeId

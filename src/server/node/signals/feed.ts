@@ -1,11 +1,11 @@
-/** The samples that this node has from one source of one signal. Samples of all source kinds are validated here. */
+/** The samples that this node has from one source of one metric. Samples of all source kinds are validated here. */
 import {
   durationMs,
   parseDuration,
   type Reader,
-  type Signal,
-  type SignalSource,
-  type SourceUnits,
+  type Metric,
+  type MetricSource,
+  type SourceReplicas,
 } from '../../../core/approval/index.js'
 import { minOf, maxOf } from '../../../base/lists.js'
 import type { Round, Sample } from '../../../domain/incidents/index.js'
@@ -16,16 +16,16 @@ import {
   sampleAheadMsMax,
   sampleBehindMsMax,
   samplesKeptMax,
-  unitsOfSourceMax,
+  replicasOfSourceMax,
 } from './limits.js'
-import type { SignalFacts, SourceFacts } from '../ports/status.js'
+import type { MetricFacts, SourceFacts } from '../ports/status.js'
 import type { SampleOutcome } from '../../../wire/index.js'
 
-export class Feed {
-  readonly source: SignalSource
+export class MetricFeed {
+  readonly source: MetricSource
   readonly intervalMs: number
-  /** Null if the source has no values per unit. */
-  readonly units: UnitRounds | null
+  /** Null if the source has no values per replica. */
+  readonly units: ReplicaRounds | null
   /** When this node began to listen to the source. */
   readonly sinceMs: number
   #series = new Series(samplesKeptMax)
@@ -33,11 +33,11 @@ export class Feed {
   #confirmedAt = Number.NEGATIVE_INFINITY
   #problem: { readonly why: string; readonly atMs: number } | null = null
 
-  constructor(signal: Signal, source: SignalSource, nowMs: number) {
+  constructor(metric: Metric, source: MetricSource, nowMs: number) {
     this.source = source
-    this.intervalMs = durationMs(signal.interval)
+    this.intervalMs = durationMs(metric.interval)
     this.units =
-      source.units === undefined ? null : new UnitRounds(source.units.total, this.intervalMs)
+      source.units === undefined ? null : new ReplicaRounds(source.units.total, this.intervalMs)
     this.sinceMs = nowMs
   }
 
@@ -90,27 +90,27 @@ export class Feed {
   }
 }
 
-export interface WatchedSignal {
-  readonly signal: Signal
-  readonly feeds: ReadonlyMap<string, Feed>
+export interface WatchedMetric {
+  readonly signal: Metric
+  readonly feeds: ReadonlyMap<string, MetricFeed>
 }
 
 /** Keeps the samples of each source whose definition and interval are unchanged. */
-export function watchSignal(
-  signal: Signal,
-  before: WatchedSignal | undefined,
+export function watchMetric(
+  signal: Metric,
+  before: WatchedMetric | undefined,
   nowMs: number,
-): WatchedSignal {
+): WatchedMetric {
   const isSamePace = before?.signal.interval === signal.interval
-  const feeds = signal.sources.map((source): [string, Feed] => {
+  const feeds = signal.sources.map((source): [string, MetricFeed] => {
     const old = isSamePace ? before.feeds.get(source.id) : undefined
     const isKept = old !== undefined && textOf(old.source) === textOf(source)
-    return [source.id, isKept ? old : new Feed(signal, source, nowMs)]
+    return [source.id, isKept ? old : new MetricFeed(signal, source, nowMs)]
   })
   return { signal, feeds: new Map(feeds) }
 }
 
-export function factsOf({ signal, feeds }: WatchedSignal, nowMs: number): SignalFacts {
+export function factsOf({ signal, feeds }: WatchedMetric, nowMs: number): MetricFacts {
   const sources = [...feeds.values()].map((feed) => feed.facts(nowMs))
   const state = stateOf(sources)
   const isBlind = state === 'missing' && sources.every(({ last }) => last === null)
@@ -138,13 +138,13 @@ function rangesIn(query: string): readonly number[] {
   )
 }
 
-function stateOf(sources: readonly SourceFacts[]): SignalFacts['state'] {
+function stateOf(sources: readonly SourceFacts[]): MetricFacts['state'] {
   const states = new Set(sources.map(({ state }) => state))
   if (!states.has('missing')) return states.has('fresh') ? 'fresh' : 'waiting'
   return states.has('fresh') ? 'partial' : states.has('waiting') ? 'waiting' : 'missing'
 }
 
-function textOf(source: Feed['source']): string {
+function textOf(source: MetricFeed['source']): string {
   return canonicalText(asJson(source))
 }
 
@@ -188,44 +188,44 @@ class Series {
   }
 }
 
-export interface UnitValue {
+export interface ReplicaValue {
   readonly reader: Reader
   readonly value: number
 }
 
-/** The values of one or more units (instances of a service) in one interval. */
-export interface UnitRound {
+/** The values of one or more replicas (instances of a service) in one interval. */
+export interface ReplicaRound {
   readonly at: number
-  readonly units: readonly UnitValue[]
+  readonly units: readonly ReplicaValue[]
 }
 
 interface Kept {
   reader: Reader
   readonly values: Float64Array
-  /** Number of the last round in which the unit had a value. */
+  /** Number of the last round in which the replica had a value. */
   last: number
 }
 
-/** A unit's last value counts for this many intervals, so that a slightly late unit is not dropped. */
+/** A replica's last value counts for this many intervals, so that a slightly late replica is not dropped. */
 const intervalsCarried = 2
 
 /**
- * Keeps the value of each unit of one source for each interval (a "round"). The signal's value is the total of a round,
- * so code that ignores units needs no special case.
+ * Keeps the value of each replica of one source for each interval (a "round"). The metric's value is the total of a round,
+ * so code that ignores replicas needs no special case.
  */
-export class UnitRounds {
-  readonly #total: SourceUnits['total']
+export class ReplicaRounds {
+  readonly #total: SourceReplicas['total']
   readonly #intervalMs: number
   readonly #kept = new Map<string, Kept>()
   readonly #times = new Float64Array(roundsKeptMax)
   #rounds = 0
-  #unitsMax = unitsOfSourceMax
+  #replicasMax = replicasOfSourceMax
   #leftOutIn = Number.NEGATIVE_INFINITY
-  /** For units that report separately: the latest value of each, and the start of the open round. */
-  readonly #latest = new Map<string, UnitValue & { readonly at: number }>()
+  /** For replicas that report separately: the latest value of each, and the start of the open round. */
+  readonly #latest = new Map<string, ReplicaValue & { readonly at: number }>()
   #begunAt: number | null = null
 
-  constructor(total: SourceUnits['total'], intervalMs: number) {
+  constructor(total: SourceReplicas['total'], intervalMs: number) {
     this.#total = total
     this.#intervalMs = intervalMs
   }
@@ -235,33 +235,35 @@ export class UnitRounds {
     return [...this.#kept.values()].filter(({ last }) => last === latest).length
   }
 
-  /** True if units were recently dropped because of the limit. */
+  /** True if replicas were recently dropped because of the limit. */
   get leavesOut(): boolean {
     return this.#rounds - this.#leftOutIn <= 1
   }
 
-  /** Lowers the limit on units, because all sources of a node share one memory budget. */
-  limit(unitsMax: number): void {
-    this.#unitsMax = Math.min(unitsMax, unitsOfSourceMax)
-    for (const unit of [...this.#kept.keys()].slice(this.#unitsMax)) this.#kept.delete(unit)
-    for (const unit of [...this.#latest.keys()].slice(this.#unitsMax)) this.#latest.delete(unit)
+  /** Lowers the limit on replicas, because all sources of a node share one memory budget. */
+  limit(replicasMax: number): void {
+    this.#replicasMax = Math.min(replicasMax, replicasOfSourceMax)
+    for (const replica of [...this.#kept.keys()].slice(this.#replicasMax))
+      this.#kept.delete(replica)
+    for (const replica of [...this.#latest.keys()].slice(this.#replicasMax))
+      this.#latest.delete(replica)
   }
 
-  /** The first sample after a full interval ends the round, since every unit has had time to report. */
+  /** The first sample after a full interval ends the round, since every replica has had time to report. */
   add(
     reader: Reader,
     { at, value }: Sample,
     nowMs: number,
-  ): { readonly outcome: SampleOutcome; readonly round: UnitRound | null } {
+  ): { readonly outcome: SampleOutcome; readonly round: ReplicaRound | null } {
     const last = this.#latest.get(reader.unit) ?? null
     const outcome = timeliness({ at, value }, last, { intervalMs: this.#intervalMs, nowMs })
     if (outcome !== 'taken') return { outcome, round: null }
-    if (last === null && this.#latest.size >= this.#unitsMax) this.#leftOutIn = this.#rounds
+    if (last === null && this.#latest.size >= this.#replicasMax) this.#leftOutIn = this.#rounds
     else this.#latest.set(reader.unit, { reader, value, at })
     return { outcome, round: this.#isOver(at) ? this.#ended(at) : null }
   }
 
-  total({ units }: UnitRound): number {
+  total({ units }: ReplicaRound): number {
     const values = units.map(({ value }) => value)
     if (this.#total === 'max') return maxOf(values)
     if (this.#total === 'min') return minOf(values)
@@ -269,12 +271,12 @@ export class UnitRounds {
     return this.#total === 'mean' ? sum / values.length : sum
   }
 
-  keep({ at, units }: UnitRound): void {
+  keep({ at, units }: ReplicaRound): void {
     const place = this.#rounds % roundsKeptMax
     this.#times[place] = at
-    for (const [unit, { values, last }] of this.#kept) {
+    for (const [replica, { values, last }] of this.#kept) {
       values[place] = Number.NaN
-      if (last <= this.#rounds - roundsKeptMax) this.#kept.delete(unit)
+      if (last <= this.#rounds - roundsKeptMax) this.#kept.delete(replica)
     }
     for (const { reader, value } of units) {
       const kept = this.#keptOf(reader)
@@ -297,17 +299,17 @@ export class UnitRounds {
       const at = this.#times[place] ?? 0
       if (at <= time) continue
       const values = new Map<string, number>()
-      for (const [unit, kept] of this.#kept) {
+      for (const [replica, kept] of this.#kept) {
         const value = kept.values[place] ?? Number.NaN
-        if (!Number.isNaN(value)) values.set(unit, value)
+        if (!Number.isNaN(value)) values.set(replica, value)
       }
       found.push({ at, values })
     }
     return found
   }
 
-  reader(unit: string): Reader | undefined {
-    return this.#kept.get(unit)?.reader
+  reader(replica: string): Reader | undefined {
+    return this.#kept.get(replica)?.reader
   }
 
   #isOver(at: number): boolean {
@@ -316,17 +318,17 @@ export class UnitRounds {
     return at - this.#begunAt >= this.#intervalMs
   }
 
-  #ended(at: number): UnitRound {
-    // Keep to the signal's interval, even if the only unit reports slightly early each time.
+  #ended(at: number): ReplicaRound {
+    // Keep to the metric's interval, even if the only replica reports slightly early each time.
     this.#begunAt = Math.max((this.#begunAt ?? at) + this.#intervalMs, at - this.#intervalMs / 2)
     const oldest = at - intervalsCarried * this.#intervalMs
-    for (const [unit, one] of this.#latest) if (one.at < oldest) this.#latest.delete(unit)
+    for (const [replica, one] of this.#latest) if (one.at < oldest) this.#latest.delete(replica)
     return { at, units: [...this.#latest.values()] }
   }
 
   #keptOf(reader: Reader): Kept | undefined {
     const known = this.#kept.get(reader.unit)
-    if (known !== undefined || this.#kept.size >= this.#unitsMax) return known
+    if (known !== undefined || this.#kept.size >= this.#replicasMax) return known
     const values = new Float64Array(roundsKeptMax).fill(Number.NaN)
     const kept = { reader, values, last: this.#rounds }
     this.#kept.set(reader.unit, kept)

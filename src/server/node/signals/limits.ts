@@ -1,7 +1,7 @@
 /** Limits of the signals on each node. See docs/reference/limits.md#watched-metrics. */
 
 /** Metrics. With eight sources each, full buffers take 24 MB. Exceeded: the last by name are not collected. */
-export const signalsMax = 256
+export const metricsMax = 256
 /** Samples kept per source. That is one hour at an interval of five seconds. Exceeded: the oldest are dropped. Unlisted. */
 export const samplesKeptMax = 720
 /** Intervals without a sample. Exceeded: the source counts as missing. Unlisted. */
@@ -21,11 +21,11 @@ export const pullAnswerBytesMax = 64 * 1024
  * A response with values per replica, or with scrape times. Exceeded: the source shows a problem; without scrape times,
  * each response counts as a sample.
  */
-export const pullUnitsBytesMax = 512 * 1024
+export const pullReplicasBytesMax = 512 * 1024
 /** Replicas of one source. Exceeded: the newest are left out. */
-export const unitsOfSourceMax = 1000
+export const replicasOfSourceMax = 1000
 /** Replicas of all sources together. Full buffers then take 20 MB. Exceeded: the newest are left out. */
-export const unitsMax = 20_000
+export const replicasMax = 20_000
 /** Intervals kept per unit. Exceeded: the oldest are dropped. Unlisted. */
 // That is ten minutes at five seconds each. A unit comparison keeps its own baseline.
 export const roundsKeptMax = 120

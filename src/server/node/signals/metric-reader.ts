@@ -6,7 +6,7 @@ import {
 } from '../../../core/approval/index.js'
 import type { Sample } from '../../../domain/incidents/index.js'
 import type { MetricPoint } from '../../../wire/index.js'
-import { unitsOfSourceMax } from './limits.js'
+import { replicasOfSourceMax } from './limits.js'
 
 /** `other` means that a second series matches the selector, so the value is ambiguous. */
 type ReadPoint = Sample | 'other' | null
@@ -77,10 +77,10 @@ function rateOf(atMs: number, increase: number, sinceMs: number | undefined): Sa
   return sinceMs === undefined ? null : { at: atMs, value: increase / ((atMs - sinceMs) / 1000) }
 }
 
-type ReadUnit = { readonly reader: Reader; readonly sample: Sample } | 'other' | null
+type ReadReplica = { readonly reader: Reader; readonly sample: Sample } | 'other' | null
 
-/** Reads one OpenTelemetry metric per unit. An attribute of each point names the unit. */
-export class UnitReaders {
+/** Reads one OpenTelemetry metric per replica. An attribute of each point names the replica. */
+export class ReplicaReaders {
   readonly #query: string
   readonly #by: string
   readonly #patienceMs: number
@@ -97,8 +97,8 @@ export class UnitReaders {
     return parseMetricSelector(this.#query)?.metric ?? ''
   }
 
-  /** Returns null if the point does not match, names no unit, or yields no sample yet. */
-  read(point: MetricPoint): ReadUnit {
+  /** Returns null if the point does not match, names no replica, or yields no sample yet. */
+  read(point: MetricPoint): ReadReplica {
     const unit = point.attributes.get(this.#by) ?? ''
     const reader =
       this.#readers.get(unit)?.reader ?? new MetricReader(this.#query, this.#patienceMs)
@@ -111,10 +111,10 @@ export class UnitReaders {
     return { reader: { unit, labels }, sample: read }
   }
 
-  /** At the limit, a new unit replaces only a silent one. */
-  #hasSpace(unit: string, { atMs }: MetricPoint): boolean {
+  /** At the limit, a new replica replaces only a silent one. */
+  #hasSpace(replica: string, { atMs }: MetricPoint): boolean {
     const [oldest] = this.#readers
-    if (this.#readers.has(unit) || this.#readers.size < unitsOfSourceMax) return true
+    if (this.#readers.has(replica) || this.#readers.size < replicasOfSourceMax) return true
     if (oldest === undefined || atMs - oldest[1].atMs <= this.#patienceMs) return false
     return this.#readers.delete(oldest[0])
   }

@@ -10,21 +10,21 @@ import type { Clock, Random } from '../ports/index.js'
 import {
   pullAnswerBytesMax,
   pullTimeoutMs,
-  pullUnitsBytesMax,
+  pullReplicasBytesMax,
   sampleBehindMsMax,
   scrapeAgeMsMax,
 } from './limits.js'
-import type { UnitRound, UnitValue } from './feed.js'
+import type { ReplicaRound, ReplicaValue } from './feed.js'
 
 export type PulledValue =
   | { readonly kind: 'sample'; readonly sample: Sample }
-  | { readonly kind: 'round'; readonly round: UnitRound }
+  | { readonly kind: 'round'; readonly round: ReplicaRound }
   /** The value comes from a scrape that was already sampled. */
   | { readonly kind: 'same' }
   | { readonly kind: 'problem'; readonly why: string }
 
 interface QueryOptions {
-  /** The label that names units; undefined if the query gives one value. */
+  /** The label that names replicas; undefined if the query gives one value. */
   readonly by?: string | undefined
   /** The scrapes seen for this query. The caller reports which values became samples. */
   readonly scrapes: ScrapeWatch
@@ -52,13 +52,13 @@ export function prometheusAt(url: string, authorization: string | null): Prometh
     async ask(query, signal, { by, scrapes }) {
       const scrapesAt = (time: Readonly<Record<string, string>>): Promise<Scraped | null> =>
         lastScrapes(query, (question) =>
-          answerTo({ query: question, ...time }, pullUnitsBytesMax, signal),
+          answerTo({ query: question, ...time }, pullReplicasBytesMax, signal),
         )
       const scraped = await scrapesAt({})
       if (scraped !== null && !scrapes.see(scraped.times)) return { kind: 'same' }
       // Evaluate at the same time as the first query. Later scrapes belong to the next sample.
       const time = scraped?.atMs == null ? {} : { time: String(scraped.atMs / 1000) }
-      const bytesMax = by === undefined ? pullAnswerBytesMax : pullUnitsBytesMax
+      const bytesMax = by === undefined ? pullAnswerBytesMax : pullReplicasBytesMax
       const { status, text } = await answerTo({ query, ...time }, bytesMax, signal)
       if (text === null) throw new Error('the answer is too long: aggregate the query')
       const value = readAnswer(status, text, by)
@@ -123,7 +123,7 @@ function measured(value: PulledValue, { times }: Scraped, scrapes: ScrapeWatch):
 /** Prometheus 2.48 to 2.53 have no `infos`, and list hints as warnings. A long list ends with a count of the rest. */
 const hint = /\bPromQL info: |^\d+ more (info )?annotations omitted$/
 
-/** Parses an answer into exactly one number, one number per unit, or a problem. */
+/** Parses an answer into exactly one number, one number per replica, or a problem. */
 export function readAnswer(status: number, text: string, by?: string): PulledValue {
   const answer = tryParseJson(text) as Answer | undefined
   if (answer === undefined) {
@@ -166,9 +166,9 @@ type Series = {
   readonly value?: unknown
 } | null
 
-/** Each series with a number is a unit. Its other labels are kept, because a stage may select by them. */
+/** Each series with a number is a replica. Its other labels are kept, because a stage may select by them. */
 function roundIn(result: readonly Series[], by: string): PulledValue {
-  const units = new Map<string, UnitValue>()
+  const replicas = new Map<string, ReplicaValue>()
   let at = 0
   let fault: PulledValue = problem('the answer contains no value')
   for (const series of result) {
@@ -177,7 +177,7 @@ function roundIn(result: readonly Series[], by: string): PulledValue {
     )
     const unit = labels.find(({ name }) => name === by)?.value ?? ''
     if (unit === '') return problem(`a series has no label ${by}: write "by (${by})"`)
-    if (units.has(unit))
+    if (replicas.has(unit))
       return problem(`several series belong to the replica ${unit.slice(0, 100)}: aggregate them`)
     const read = sampleIn(series?.value)
     if (read.kind !== 'sample') {
@@ -185,9 +185,11 @@ function roundIn(result: readonly Series[], by: string): PulledValue {
       continue
     }
     at = read.sample.at
-    units.set(unit, { reader: { unit, labels }, value: read.sample.value })
+    replicas.set(unit, { reader: { unit, labels }, value: read.sample.value })
   }
-  return units.size === 0 ? fault : { kind: 'round', round: { at, units: [...units.values()] } }
+  return replicas.size === 0
+    ? fault
+    : { kind: 'round', round: { at, units: [...replicas.values()] } }
 }
 
 /** Parses `[seconds, "value"]`. The value may be NaN, as for 0/0. */
@@ -208,7 +210,7 @@ function problem(why: string): Extract<PulledValue, { readonly kind: 'problem' }
 interface PullOptions {
   readonly link: PrometheusLink
   readonly query: string
-  /** The label that names units; undefined if the query gives one value. */
+  /** The label that names replicas; undefined if the query gives one value. */
   readonly by: string | undefined
   readonly intervalMs: number
   readonly clock: Clock

@@ -10,7 +10,7 @@ import {
   type PersonKey,
   type Reader,
   type SamplesBody,
-  type Signal,
+  type Metric,
 } from '../../../core/approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { failure, unlessRefused } from '../../../base/failures.js'
@@ -24,19 +24,25 @@ import {
   type Envelope,
 } from '../../../core/signing/index.js'
 import { decodeMetrics } from '../../../wire/index.js'
-import { SignalWatches } from '../incidents/signal-watches.js'
+import { MetricWatches } from '../incidents/signal-watches.js'
 import type { Clock, ConfigReads, NodePort, Random, Subscription } from '../ports/index.js'
 import type { ConfiguredSources } from './configured-sources.js'
-import { factsOf, watchSignal, type Feed, type UnitRound, type WatchedSignal } from './feed.js'
-import { missingIntervals, signalsMax, unitsMax } from './limits.js'
-import { MetricReader, UnitReaders } from './metric-reader.js'
-import type { Exporter, SignalFacts, SignalsPort, TakenSample } from '../ports/status.js'
+import {
+  factsOf,
+  watchMetric,
+  type MetricFeed,
+  type ReplicaRound,
+  type WatchedMetric,
+} from './feed.js'
+import { missingIntervals, metricsMax, replicasMax } from './limits.js'
+import { MetricReader, ReplicaReaders } from './metric-reader.js'
+import type { Exporter, MetricFacts, MetricsPort, TakenSample } from '../ports/status.js'
 import type { SampleOutcome } from '../../../wire/index.js'
 import { Pull, type PulledValue } from './prometheus.js'
 
 const prefix = '/sys/signals/'
 
-export interface SignalsOptions {
+export interface MetricsOptions {
   readonly node: Pick<NodePort, 'read' | 'onApplied' | 'status'>
   readonly sources: ConfiguredSources
   readonly clock: Clock
@@ -44,22 +50,22 @@ export interface SignalsOptions {
   readonly log: Pick<Logger, 'info' | 'warn'>
 }
 
-export class Signals implements SignalsPort {
-  readonly #options: SignalsOptions
+export class WatchedMetrics implements MetricsPort {
+  readonly #options: MetricsOptions
   readonly #listeners = new Set<(taken: TakenSample) => void>()
-  #watched: ReadonlyMap<string, WatchedSignal> = new Map()
+  #watched: ReadonlyMap<string, WatchedMetric> = new Map()
   /** The poller or metric reader of each feed. */
-  readonly #pulls = new Map<Feed, Pull>()
-  readonly #readers = new Map<Feed, MetricReader | UnitReaders>()
+  readonly #pulls = new Map<MetricFeed, Pull>()
+  readonly #readers = new Map<MetricFeed, MetricReader | ReplicaReaders>()
   /** Finds the bad signals for the status, also on a node that runs no detector. */
-  readonly #alerts = new SignalWatches({
+  readonly #alerts = new MetricWatches({
     list: () => this.#facts(),
     samplesOf: (...query) => this.samplesOf(...query),
   })
   #applied: Subscription | null = null
   #appliedIndex = 0
 
-  constructor(options: SignalsOptions) {
+  constructor(options: MetricsOptions) {
     this.#options = options
   }
 
@@ -88,7 +94,7 @@ export class Signals implements SignalsPort {
     await Promise.all(pulls.map((pull) => pull.stop()))
   }
 
-  list(): readonly SignalFacts[] {
+  list(): readonly MetricFacts[] {
     const { bad } = this.#alerts.check(this.#nowMs())
     const alerts = new Map(bad.map(({ facts, alert }) => [facts.name, alert]))
     return this.#facts().map((facts) => {
@@ -97,7 +103,7 @@ export class Signals implements SignalsPort {
     })
   }
 
-  #facts(): readonly SignalFacts[] {
+  #facts(): readonly MetricFacts[] {
     const nowMs = this.#nowMs()
     return [...this.#watched.values()].map((one) => factsOf(one, nowMs))
   }
@@ -130,7 +136,7 @@ export class Signals implements SignalsPort {
       const { signal, feed } = feeds[i] as (typeof feeds)[number]
       return unit === undefined
         ? this.#offer(signal, feed, { at, value })
-        : this.#offerOfUnit(signal, feed, { unit }, { at, value })
+        : this.#offerOfReplica(signal, feed, { unit }, { at, value })
     })
   }
 
@@ -155,7 +161,7 @@ export class Signals implements SignalsPort {
             const read = reader.read(point)
             if (read === 'other') this.#reportProblem(signal, feed, severalSeries)
             else if (read === null) continue
-            else if ('reader' in read) this.#offerOfUnit(signal, feed, read.reader, read.sample)
+            else if ('reader' in read) this.#offerOfReplica(signal, feed, read.reader, read.sample)
             else this.#offer(signal, feed, read)
           }
         }
@@ -166,34 +172,34 @@ export class Signals implements SignalsPort {
   async #readDocuments(): Promise<void> {
     const { node, log } = this.#options
     const { value: entries } = await node.read('local', (reads) =>
-      reads.list(prefix, { limit: signalsMax + 1 }),
+      reads.list(prefix, { limit: metricsMax + 1 }),
     )
-    if (entries.length > signalsMax) {
+    if (entries.length > metricsMax) {
       log.warn(
-        { collected: signalsMax },
+        { collected: metricsMax },
         'too many metrics are defined; only the first ones are collected',
       )
     }
     const nowMs = this.#nowMs()
-    const watched = entries.slice(0, signalsMax).flatMap(({ content }) => {
+    const watched = entries.slice(0, metricsMax).flatMap(({ content }) => {
       if (content.kind !== 'value') return []
       const read = asDocument('signal', content.value)
       const before = this.#watched.get(read.name)
       // Keep the old object if the document is unchanged, because learned baselines are tied to its identity.
       const isAsBefore =
         before && canonicalText(asJson(before.signal)) === canonicalText(content.value)
-      return [watchSignal(isAsBefore ? before.signal : read, before, nowMs)]
+      return [watchMetric(isAsBefore ? before.signal : read, before, nowMs)]
     })
     this.#watched = new Map(watched.map((one) => [one.signal.name, one]))
     const apart = watched.flatMap(({ feeds }) =>
       [...feeds.values()].flatMap(({ units }) => units ?? []),
     )
-    for (const units of apart) units.limit(Math.floor(unitsMax / apart.length))
+    for (const replicas of apart) replicas.limit(Math.floor(replicasMax / apart.length))
     this.#follow()
   }
 
   #follow(): void {
-    const feeds = new Set<Feed>()
+    const feeds = new Set<MetricFeed>()
     for (const { signal, feeds: all } of this.#watched.values()) {
       for (const feed of all.values()) {
         feeds.add(feed)
@@ -208,7 +214,7 @@ export class Signals implements SignalsPort {
     for (const feed of this.#readers.keys()) if (!feeds.has(feed)) this.#readers.delete(feed)
   }
 
-  #begin(name: string, feed: Feed): void {
+  #begin(name: string, feed: MetricFeed): void {
     const { sources, clock, random } = this.#options
     const { kind, id, query = '', units } = feed.source
     const { intervalMs } = feed
@@ -218,7 +224,7 @@ export class Signals implements SignalsPort {
         feed,
         units?.by === undefined
           ? new MetricReader(query, patienceMs)
-          : new UnitReaders(query, units.by, patienceMs),
+          : new ReplicaReaders(query, units.by, patienceMs),
       )
     }
     if (kind !== 'prometheus' || this.#pulls.has(feed) || this.#applied === null) return
@@ -233,44 +239,44 @@ export class Signals implements SignalsPort {
       clock,
       random,
       heard: (value) => {
-        const signal = this.#watched.get(name)?.signal
-        return signal === undefined ? null : this.#handlePulled(signal, feed, value)
+        const metric = this.#watched.get(name)?.signal
+        return metric === undefined ? null : this.#handlePulled(metric, feed, value)
       },
     })
     this.#pulls.set(feed, pull)
   }
 
   /** Returns the sample that was accepted, if any. */
-  #handlePulled(signal: Signal, feed: Feed, value: PulledValue): Pick<Sample, 'at'> | null {
+  #handlePulled(metric: Metric, feed: MetricFeed, value: PulledValue): Pick<Sample, 'at'> | null {
     if (value.kind === 'problem') {
-      this.#reportProblem(signal, feed, value.why)
+      this.#reportProblem(metric, feed, value.why)
       return null
     }
-    const outcome = this.#offerPulled(signal, feed, value)
+    const outcome = this.#offerPulled(metric, feed, value)
     // The source has answered, so it is not missing, however old its latest scrape is.
     if (outcome !== 'untimely') feed.confirm(this.#nowMs())
     const isFull = feed.units?.leavesOut === true
-    this.#reportProblem(signal, feed, outcome === 'untimely' ? otherClock : isFull ? tooMany : null)
+    this.#reportProblem(metric, feed, outcome === 'untimely' ? otherClock : isFull ? tooMany : null)
     if (outcome !== 'taken' || value.kind === 'same') return null
     return value.kind === 'round' ? value.round : value.sample
   }
 
   #offerPulled(
-    signal: Signal,
-    feed: Feed,
+    metric: Metric,
+    feed: MetricFeed,
     value: Exclude<PulledValue, { readonly kind: 'problem' }>,
   ): SampleOutcome {
     switch (value.kind) {
       case 'same':
         return 'old'
       case 'round':
-        return this.#offerRound(signal, feed, value.round)
+        return this.#offerRound(metric, feed, value.round)
       case 'sample':
-        return this.#offer(signal, feed, value.sample)
+        return this.#offer(metric, feed, value.sample)
     }
   }
 
-  #offer(signal: Signal, feed: Feed, sample: Sample): SampleOutcome {
+  #offer(signal: Metric, feed: MetricFeed, sample: Sample): SampleOutcome {
     const outcome = feed.offer(sample, this.#nowMs())
     if (outcome === 'taken') {
       const taken = { signal, source: feed.source.id, sample }
@@ -280,27 +286,27 @@ export class Signals implements SignalsPort {
     return outcome
   }
 
-  #offerOfUnit(signal: Signal, feed: Feed, reader: Reader, sample: Sample): SampleOutcome {
+  #offerOfReplica(metric: Metric, feed: MetricFeed, reader: Reader, sample: Sample): SampleOutcome {
     const added = feed.units?.add(reader, sample, this.#nowMs())
     if (added === undefined) return 'untimely'
     if (added.round !== null) {
-      this.#offerRound(signal, feed, added.round)
-      if (feed.units?.leavesOut === true) this.#reportProblem(signal, feed, tooMany)
+      this.#offerRound(metric, feed, added.round)
+      if (feed.units?.leavesOut === true) this.#reportProblem(metric, feed, tooMany)
     }
     return added.outcome
   }
 
-  /** The signal's value is the total of all units. */
-  #offerRound(signal: Signal, feed: Feed, round: UnitRound): SampleOutcome {
+  /** The signal's value is the total of all replicas. */
+  #offerRound(metric: Metric, feed: MetricFeed, round: ReplicaRound): SampleOutcome {
     const value = feed.units?.total(round) ?? Number.NaN
-    const outcome = this.#offer(signal, feed, { at: round.at, value })
+    const outcome = this.#offer(metric, feed, { at: round.at, value })
     if (outcome === 'taken') feed.units?.keep(round)
     return outcome
   }
 
-  #reportProblem(signal: Signal, feed: Feed, why: string | null): void {
+  #reportProblem(metric: Metric, feed: MetricFeed, why: string | null): void {
     if (!feed.setProblem(why, this.#nowMs())) return
-    const facts = { signal: signal.name, source: feed.source.id }
+    const facts = { signal: metric.name, source: feed.source.id }
     if (why === null) this.#options.log.info(facts, 'a metric source works again')
     else this.#options.log.warn({ ...facts, why }, 'a metric source returns no value')
   }
@@ -308,7 +314,7 @@ export class Signals implements SignalsPort {
   #postedTo(
     { signal: name, source: id, unit }: SamplesBody['samples'][number],
     person: string,
-  ): { readonly signal: Signal; readonly feed: Feed } {
+  ): { readonly signal: Metric; readonly feed: MetricFeed } {
     const watched = this.#watched.get(name)
     const feed = watched?.feeds.get(id)
     if (watched === undefined || feed === undefined) {

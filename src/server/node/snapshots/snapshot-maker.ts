@@ -20,7 +20,7 @@ import type {
   SnapshotStore,
   StateStore,
   SnapshotRecord,
-  StateWrite,
+  StoreWrite,
 } from '../../storage/index.js'
 import type { StoredBatch } from '../engine/state-writer.js'
 import type { FaultPoint } from '../engine/rare-sites.js'
@@ -206,7 +206,7 @@ export class SnapshotMaker {
   async *#checkedChanges(
     base: SnapshotInfo,
     applied: AppliedPoint,
-    { first, rest }: View<StateWrite>,
+    { first, rest }: View<StoreWrite>,
   ): AsyncGenerator<RecordChange> {
     const digest = new MultisetDigest()
     digest.startFrom(base.stateDigest)
@@ -260,7 +260,7 @@ interface View<Item> {
 
 type Content =
   | { readonly base: null; readonly view: View<SnapshotRecord> }
-  | { readonly base: SnapshotInfo; readonly view: View<StateWrite> }
+  | { readonly base: SnapshotInfo; readonly view: View<StoreWrite> }
 
 /** The first read opens the view, which does not see later writes. Its failure is left to the reader. */
 async function openView<Item>(items: AsyncIterable<Item>): Promise<View<Item>> {

@@ -5,7 +5,7 @@ import { logIndex, type Event, type NodeId, type SnapshotMeta } from '../../../c
 import type { Machine } from '../../../domain/queries/index.js'
 import type {
   AuditLogStore,
-  LeafRange,
+  StoredLeafRange,
   LogStore,
   SignedTreeStore,
   SnapshotStore,
@@ -190,7 +190,7 @@ export async function removeOldEntries(
   const end = Math.min(from, leaves - 1)
   if (end <= 0 || auditLog.gap !== null) return
   const before = auditLog.entriesFrom
-  const kept: LeafRange[] = []
+  const kept: StoredLeafRange[] = []
   try {
     for (const first of members) {
       if (first < end) kept.push({ first, last: await lastNeeded(auditLog, first) })

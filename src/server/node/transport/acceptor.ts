@@ -24,8 +24,8 @@ import {
   type TransferCall,
   type TransferReply,
 } from './calls.js'
-import { InboundStream, type Call } from './inbound-stream.js'
-import { admitOne, type Admission } from './one-identity.js'
+import { InboundStream, type InboundCall } from './inbound-stream.js'
+import { admitOne, type PeerAdmission } from './one-identity.js'
 import type { OwnAddress } from './own-address.js'
 import { isTooOld, type Endpoint } from './peer-identity.js'
 
@@ -148,7 +148,7 @@ export class Acceptor {
     )
   }
 
-  #exchange(call: Call): void {
+  #exchange(call: InboundCall): void {
     // Read the address now, because it is unavailable after a reset.
     const remote = call.getPeer()
     const stream: InboundStream = new InboundStream(call, this.#own, {
@@ -171,7 +171,7 @@ export class Acceptor {
     stream.start()
   }
 
-  async #admit(node: NodeId, newcomer: InboundStream): Promise<Admission> {
+  async #admit(node: NodeId, newcomer: InboundStream): Promise<PeerAdmission> {
     if (node === this.#own.options.nodeId) return this.#ownAddress.arrives(newcomer)
     const ports = {
       nowMs: () => performance.now(),

@@ -7,37 +7,37 @@ import { refusalStatus } from './channel.js'
 import { certificateNames, ownHello, type Endpoint } from './peer-identity.js'
 import {
   knownRun,
-  type Admission,
+  type PeerAdmission,
   type KnownRun,
-  type Presence,
+  type PeerPresence,
   type PeerProcess,
 } from './one-identity.js'
 
-export type Call = ServerDuplexStream<Uint8Array, Uint8Array>
+export type InboundCall = ServerDuplexStream<Uint8Array, Uint8Array>
 
 interface InboundEvents {
   readonly node: Pick<PeerEvents, 'frame'>
   /** Decides on admission. Meanwhile the peer waits for this node's Hello and sends nothing. */
-  arrives(peer: PeerMember): Promise<Admission>
+  arrives(peer: PeerMember): Promise<PeerAdmission>
   identified(peer: PeerMember, hello: Hello): void
   /** Called once. `why` is null unless the peer was at fault. */
   ended(peer: PeerMember | null, why: CountersignError | null): void
 }
 
 export class InboundStream {
-  readonly #call: Call
+  readonly #call: InboundCall
   readonly #own: Endpoint
   readonly #events: InboundEvents
   #peer: PeerMember | null = null
   #isIdentified = false
   #run: KnownRun | null = null
   /** Callbacks waiting for the answer to a roll call. */
-  #asking: ((presence: Presence) => void)[] = []
+  #asking: ((presence: PeerPresence) => void)[] = []
   #ended = false
   /** The host that the peer dials from. */
   readonly address: string
 
-  constructor(call: Call, own: Endpoint, events: InboundEvents) {
+  constructor(call: InboundCall, own: Endpoint, events: InboundEvents) {
     this.#call = call
     this.#own = own
     this.#events = events
@@ -77,7 +77,7 @@ export class InboundStream {
   }
 
   /** Sends a roll call, because the given process claims to be the same node. */
-  presence({ address, run }: PeerProcess, withinMs: number): Promise<Presence> {
+  presence({ address, run }: PeerProcess, withinMs: number): Promise<PeerPresence> {
     if (this.#ended) return Promise.resolve('silent')
     return new Promise((resolve) => {
       const timer = setTimeout(() => {
@@ -91,7 +91,7 @@ export class InboundStream {
     })
   }
 
-  #answered(presence: Presence): void {
+  #answered(presence: PeerPresence): void {
     for (const answer of this.#asking.splice(0)) answer(presence)
   }
 

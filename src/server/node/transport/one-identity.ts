@@ -15,7 +15,7 @@ import type { Run } from '../../../wire/index.js'
 
 interface ConnectedProcess extends PeerProcess {
   /** Checks whether the process is still alive, now that `other` claims to be the same node. */
-  presence(other: PeerProcess, withinMs: number): Promise<Presence>
+  presence(other: PeerProcess, withinMs: number): Promise<PeerPresence>
   dismiss(why: CountersignError): void
 }
 
@@ -28,7 +28,7 @@ interface OneIdentityPorts {
   readonly copied: (node: NodeId, address: string) => void
 }
 
-const admitted: Admission = { kind: 'admitted' }
+const admitted: PeerAdmission = { kind: 'admitted' }
 
 /**
  * Decides whether to admit a stream for a node that may already have one. It is either the same process dialling again,
@@ -38,7 +38,7 @@ export async function admitOne(
   { nowMs, rollCallMs, connected, copied }: OneIdentityPorts,
   node: NodeId,
   newcomer: PeerProcess,
-): Promise<Admission> {
+): Promise<PeerAdmission> {
   for (;;) {
     const other = connected(node)
     if (other === undefined || isSameProcess(other.run, newcomer.run)) return admitted
@@ -82,9 +82,9 @@ export interface PeerProcess {
 }
 
 /** The result of a roll call. `leaving` means that the process is shutting down. */
-export type Presence = 'present' | 'leaving' | 'silent'
+export type PeerPresence = 'present' | 'leaving' | 'silent'
 
-export type Admission =
+export type PeerAdmission =
   | { readonly kind: 'admitted' }
   /** The stream gets a Hello back, but its further frames are not accepted. */
   | { readonly kind: 'greeted' }

@@ -5,7 +5,7 @@
  */
 import { CountersignError } from '../../../base/errors.js'
 import type { PeerEvents } from '../ports/index.js'
-import { copiedError, isYounger, type Admission, type PeerProcess } from './one-identity.js'
+import { copiedError, isYounger, type PeerAdmission, type PeerProcess } from './one-identity.js'
 import { OutboundStream } from './outbound-stream.js'
 import { parseAddress } from '../../../base/address.js'
 import { probe } from './probe.js'
@@ -84,7 +84,7 @@ export class OwnAddress {
   }
 
   /** Handles a stream that claims to be this node. Usually it comes from this process's own check. */
-  arrives(newcomer: PeerProcess): Admission {
+  arrives(newcomer: PeerProcess): PeerAdmission {
     const { nodeId } = this.#own.options
     const nowMs = performance.now()
     const own = this.#own.presence.run.known(nowMs)

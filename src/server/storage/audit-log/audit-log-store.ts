@@ -28,7 +28,7 @@ export interface TreePoint {
 }
 
 /** Both ends are inclusive. */
-export interface LeafRange {
+export interface StoredLeafRange {
   readonly first: number
   readonly last: number
 }
@@ -83,7 +83,7 @@ export interface AuditLogStore {
    * Removes the durable bundles (files of 256 leaves) that are entirely below `size` and outside `kept`. `entry` still
    * returns leaves that receipts need. The next call finishes an interrupted removal.
    */
-  removeEntries(size: number, kept: readonly LeafRange[]): Promise<void>
+  removeEntries(size: number, kept: readonly StoredLeafRange[]): Promise<void>
 
   /**
    * This and the following reads return null if the tree or leaf does not exist or is not stored here, and throw

@@ -17,7 +17,7 @@ import { guarded, writeFailure } from '../failure.js'
 import { readWhole, replaceFile, type Files, type OneWriter } from '../files.js'
 import { TileCache, StoredTiles, tilesDamaged } from './stored-tiles.js'
 import { TileStore, type TreeHead } from './tile-store.js'
-import type { LeafRange } from './audit-log-store.js'
+import type { StoredLeafRange } from './audit-log-store.js'
 
 const width = BigInt(tileWidthMax)
 
@@ -267,7 +267,7 @@ export class BundleRemoval {
   }
 
   /** Removes the bundles that end at or below `leaf`, except those that overlap `kept`. */
-  async upTo(leaf: number, kept: readonly LeafRange[]): Promise<void> {
+  async upTo(leaf: number, kept: readonly StoredLeafRange[]): Promise<void> {
     for (; (this.#next + 1) * tileWidthMax <= leaf; this.#next += 1) {
       if (kept.some((range) => touches(range, this.#next))) continue
       const tile = { level: 0, index: BigInt(this.#next), width: tileWidthMax }
@@ -288,7 +288,7 @@ export class BundleRemoval {
   }
 }
 
-function touches({ first, last }: LeafRange, bundle: number): boolean {
+function touches({ first, last }: StoredLeafRange, bundle: number): boolean {
   const start = bundle * tileWidthMax
   return first < start + tileWidthMax && last >= start
 }

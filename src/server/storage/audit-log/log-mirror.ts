@@ -32,7 +32,7 @@ const partBytesMax = 1024 * 1024
 const lockName = 'lock'
 
 /** A checkpoint with its signatures, which were verified when it was accepted. */
-export interface SignedCheckpoint {
+export interface MirroredCheckpoint {
   readonly note: Note
   /** The parsed text of `note`. */
   readonly checkpoint: ParsedCheckpoint
@@ -44,15 +44,15 @@ export class LogMirror {
   readonly entriesFrom: bigint
   readonly #files: Files
   readonly #lock: BinaryLevel
-  #stored: SignedCheckpoint | null
-  #pending: SignedCheckpoint | null
+  #stored: MirroredCheckpoint | null
+  #pending: MirroredCheckpoint | null
 
   private constructor(
     directory: string,
     files: Files,
     lock: BinaryLevel,
-    stored: SignedCheckpoint | null,
-    pending: SignedCheckpoint | null,
+    stored: MirroredCheckpoint | null,
+    pending: MirroredCheckpoint | null,
     entriesFrom: bigint,
   ) {
     this.entriesFrom = entriesFrom
@@ -85,12 +85,12 @@ export class LogMirror {
   }
 
   /** The checkpoint that is mirrored. Null while the mirror is empty. */
-  get held(): SignedCheckpoint | null {
+  get held(): MirroredCheckpoint | null {
     return this.#stored
   }
 
   /** The accepted checkpoint, if it is larger than the mirrored one. */
-  get pending(): SignedCheckpoint | null {
+  get pending(): MirroredCheckpoint | null {
     const size = this.#pending?.checkpoint.size ?? 0n
     return size > (this.#stored?.checkpoint.size ?? 0n) ? this.#pending : null
   }
@@ -112,13 +112,13 @@ export class LogMirror {
   }
 
   /** Durably records a checkpoint as pending. */
-  async expect(signed: SignedCheckpoint): Promise<void> {
+  async expect(signed: MirroredCheckpoint): Promise<void> {
     await this.#replace(pendingName, signed)
     this.#pending = signed
   }
 
   /** Makes the entries in `store` durable, and then the checkpoint that covers them. */
-  async commit(store: TileStore, signed: SignedCheckpoint): Promise<void> {
+  async commit(store: TileStore, signed: MirroredCheckpoint): Promise<void> {
     await store.commit(() => this.#replace(recordName, signed))
     this.#stored = signed
   }
@@ -163,7 +163,7 @@ export class LogMirror {
     await this.#lock.close()
   }
 
-  async #replace(name: string, { note }: SignedCheckpoint): Promise<void> {
+  async #replace(name: string, { note }: MirroredCheckpoint): Promise<void> {
     await this.#write(name, new TextEncoder().encode(renderNote(note)))
   }
 
@@ -184,7 +184,7 @@ export async function readMirror(
   directory: string,
   files: Files = publicFiles,
   entriesFrom = 0n,
-): Promise<(SignedCheckpoint & { readonly tiles: StoredTiles }) | null> {
+): Promise<(MirroredCheckpoint & { readonly tiles: StoredTiles }) | null> {
   const stored = await readNote(join(directory, recordName), files)
   if (stored === null) return null
   return {
@@ -233,7 +233,7 @@ export async function lockFolder(directory: string, disk: Disk): Promise<BinaryL
   }
 }
 
-async function readNote(path: string, files: Files): Promise<SignedCheckpoint | null> {
+async function readNote(path: string, files: Files): Promise<MirroredCheckpoint | null> {
   const bytes = await readBounded(path, noteBytesMax, files)
   if (bytes === null) return null
   const note = parseNote(bytes)

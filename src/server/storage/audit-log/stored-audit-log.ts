@@ -33,7 +33,7 @@ import {
   type AuditLeaf,
   type AuditLogStore,
   type LeafGap,
-  type LeafRange,
+  type StoredLeafRange,
   type TreePoint,
 } from './audit-log-store.js'
 
@@ -174,7 +174,7 @@ export class StoredAuditLog implements AuditLogStore {
     })
   }
 
-  async removeEntries(size: number, kept: readonly LeafRange[]): Promise<void> {
+  async removeEntries(size: number, kept: readonly StoredLeafRange[]): Promise<void> {
     await this.#writer.write(async () => {
       if (size > this.flushedTo) await this.#flushPending()
       const end = Math.min(size, this.flushedTo)

@@ -16,7 +16,7 @@ export interface PageLocation {
 }
 
 /** The last frame that an index file includes. */
-export interface Checkpoint {
+export interface IndexCheckpoint {
   readonly position: number
   /** The SHA-256 of that frame's listing. */
   readonly listing: string
@@ -25,7 +25,7 @@ export interface Checkpoint {
 }
 
 interface Summary {
-  readonly checkpoint: Checkpoint
+  readonly checkpoint: IndexCheckpoint
   /** The total size of the pages. */
   pageBytes: number
   entries: number
@@ -116,7 +116,7 @@ export class IndexWriter {
   #view = viewOf(this.#waiting)
   #waitingBytes = 0
 
-  constructor(file: OpenFile, checkpoint: Checkpoint) {
+  constructor(file: OpenFile, checkpoint: IndexCheckpoint) {
     this.#file = file
     this.#summary = { checkpoint, pageBytes: 0, entries: 0, firstIds: [], digests: [] }
   }

@@ -17,7 +17,7 @@ import type { BatchOperation, BinaryLevel } from '../disk.js'
 import { damaged } from '../failure.js'
 import type { Files, OpenFile } from '../files.js'
 import { listingKey, listingKeyRange, positionOfListing } from '../keys.js'
-import { IndexFile, viewOf, type Checkpoint } from './index-file.js'
+import { IndexFile, viewOf, type IndexCheckpoint } from './index-file.js'
 import { PageIndex } from './page-index.js'
 
 /** Hashing a whole file would hold up the node for tens of milliseconds. */
@@ -192,7 +192,7 @@ export class PageFiles {
    * Returns the checkpoint of the index file, without the page files that were retired since. Removes the file and
    * returns null if it does not fit the listings: a power cut has lost some, or an older build has replaced them.
    */
-  async #resumeIndex(): Promise<Checkpoint | null> {
+  async #resumeIndex(): Promise<IndexCheckpoint | null> {
     const { files } = this.#folder
     const file = await IndexFile.open(this.#indexPath, files)
     this.#index = new PageIndex(this.#indexPath, files, file)
@@ -297,7 +297,10 @@ async function keysIn(db: BinaryLevel, range: KeyRange, limit = Infinity): Promi
 const removal = (key: Buffer): BatchOperation => ({ type: 'del', key })
 
 /** The listings must include the checkpoint's frame, and begin with one of its files. Earlier files are left out. */
-async function fitToListings(db: BinaryLevel, checkpoint: Checkpoint): Promise<Checkpoint | null> {
+async function fitToListings(
+  db: BinaryLevel,
+  checkpoint: IndexCheckpoint,
+): Promise<IndexCheckpoint | null> {
   const listing = (await db.get(listingKey(checkpoint.position))) as Buffer | undefined
   if (listing === undefined || sha256Hex(listing) !== checkpoint.listing) return null
   // An iterator from the beginning would read the deleted listings that LevelDB has not yet compacted.

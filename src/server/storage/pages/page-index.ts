@@ -7,7 +7,7 @@ import {
   IndexFile,
   IndexWriter,
   visitEntries,
-  type Checkpoint,
+  type IndexCheckpoint,
   type PageLocation,
 } from './index-file.js'
 
@@ -69,7 +69,7 @@ export class PageIndex {
   }
 
   /** Replaces the index file. Pages may be read meanwhile, but not set. Rejects with STORE_DAMAGED. */
-  async save(checkpoint: Checkpoint): Promise<void> {
+  async save(checkpoint: IndexCheckpoint): Promise<void> {
     const next = `${this.#path}.next`
     // A killed process may have left this file.
     await this.#files.remove(next)

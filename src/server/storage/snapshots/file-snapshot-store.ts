@@ -29,7 +29,7 @@ import {
 } from './snapshot-file.js'
 import {
   damagedName,
-  nameOf,
+  nameOfSnapshot,
   surveySnapshots,
   verifySnapshot,
   type SnapshotDamage,
@@ -374,7 +374,7 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   #pathOf(head: SnapshotHead): string {
-    return join(this.#folder.directory, nameOf(head))
+    return join(this.#folder.directory, nameOfSnapshot(head))
   }
 }
 

@@ -58,7 +58,8 @@ export async function surveySnapshots(folder: SnapshotFolder): Promise<{
       if (unchecked !== null) isUnchecked = true
       const verified = unchecked ?? (await verifySnapshot(folder, file))
       if (typeof verified === 'string') damages.push({ file, problem: verified })
-      else if (name !== nameOf(verified)) damages.push({ file, problem: 'has another index' })
+      else if (name !== nameOfSnapshot(verified))
+        damages.push({ file, problem: 'has another index' })
       else if (hasBase(verified, found)) found.push(verified)
       else damages.push({ file, problem: 'builds on a snapshot that is missing or damaged' })
     }
@@ -115,6 +116,6 @@ export async function verifySnapshot(
   }
 }
 
-export function nameOf({ index, follows }: SnapshotHead): string {
+export function nameOfSnapshot({ index, follows }: SnapshotHead): string {
   return `${String(index).padStart(16, '0')}.${follows === undefined ? 'snapshot' : 'increment'}`
 }

@@ -4,25 +4,25 @@ import { groupedBy } from '../../../base/grouped-by.js'
 import { listOfPart } from '../../../domain/formats/index.js'
 import type { Traced } from './trace-writes.js'
 import type { FileComparison } from './compare-files.js'
-import type { Compared } from '../read/named-settings.js'
+import type { ComparedSettings } from '../read/named-settings.js'
 
-export type Side = 'file' | 'cluster'
+export type SyncSide = 'file' | 'cluster'
 
 /** Differences that need one decision by the author. */
 export type Conflict = readonly [Traced, ...Traced[]]
 
 export interface Choosing {
   /** Gives the side that the author has named for a path. Throws if a name fits no setting. */
-  readonly sidesAmong: (compared: Compared) => (path: string) => Side | undefined
+  readonly sidesAmong: (compared: ComparedSettings) => (path: string) => SyncSide | undefined
   /** Returns a side for each conflict, or throws. It does not show the file's values at `secrets`. */
   readonly ask: (
     conflicts: readonly Conflict[],
     secrets: ReadonlySet<string>,
-  ) => Promise<readonly Side[]>
+  ) => Promise<readonly SyncSide[]>
 }
 
-export interface Choice extends Traced {
-  readonly side: Side
+export interface SideChoice extends Traced {
+  readonly side: SyncSide
   /** True if the author has made the choice. */
   readonly isDecided: boolean
 }
@@ -32,10 +32,10 @@ export async function chooseSides(
   { base, settings, entries }: FileComparison,
   divergences: readonly Traced[],
   { sidesAmong, ask }: Choosing,
-  usualSide: (divergence: Traced) => Side | undefined,
-): Promise<readonly Choice[]> {
+  usualSide: (divergence: Traced) => SyncSide | undefined,
+): Promise<readonly SideChoice[]> {
   const named = sidesAmong({ settings, entries })
-  const choices: Choice[] = []
+  const choices: SideChoice[] = []
   const conflicts: Conflict[] = []
   for (const group of tiedGroups(divergences)) {
     const given = group.flatMap(({ item }) => named(item.path) ?? [])

@@ -10,7 +10,7 @@ import { LocalState } from './local-state.js'
 import { compareSettings, plainOf, readActive, type ValueRemark } from '../read/read-settings.js'
 import type { Setting } from '../read/setting.js'
 import { shapeForCluster, type ClusterShaping } from '../read/shape-for-cluster.js'
-import { shapeFiles, shapeSettings, type Stored } from '../read/shape-settings.js'
+import { shapeFiles, shapeSettings, type StoredSetting } from '../read/shape-settings.js'
 import {
   closedJson,
   gapsIn,
@@ -29,7 +29,7 @@ import {
   readTemporaryValues,
   type TemporaryValue,
 } from '../../../client/changes/index.js'
-import { verdictOf, type Divergence } from './verdicts.js'
+import { verdictOf, type FileDivergence } from './verdicts.js'
 
 export interface WorkingCopy {
   readonly clusterId: string
@@ -44,10 +44,10 @@ export interface FileComparison {
   readonly settings: readonly Setting[]
   readonly entries: readonly EntryView[]
   readonly revision: number
-  readonly divergences: readonly Divergence[]
+  readonly divergences: readonly FileDivergence[]
   readonly temporary: ReadonlyMap<string, TemporaryValue>
   /** The plain values that agree only until a temporary change ends. They are counted in `same`. */
-  readonly agreeingForNow: readonly Divergence[]
+  readonly agreeingForNow: readonly FileDivergence[]
   /** The number of plain values that agree. */
   readonly same: number
   /** The secrets that agree. */
@@ -126,7 +126,7 @@ export async function compareFiles(
   }
 
   const printedAt = await readPrinted(kept, below, read[0]?.format ?? 'env', place)
-  const divergences = differing.map(({ item, isUncertain }): Divergence => {
+  const divergences = differing.map(({ item, isUncertain }): FileDivergence => {
     const willReturn = returning.has(item.path)
     const wasPrinted = item.before !== undefined && item.modRevision <= printedAt
     const verdict = verdictOf({
@@ -139,7 +139,7 @@ export async function compareFiles(
   const unsettled = new Set([...differing.map(({ item }) => item.path), ...otherSecrets])
   const agreeingForNow = entries
     .filter(({ path }) => temporary.has(path) && inFiles.has(path) && !unsettled.has(path))
-    .flatMap(({ path, modRevision, content }): Divergence[] => {
+    .flatMap(({ path, modRevision, content }): FileDivergence[] => {
       if (content.kind === 'sealed' || isSameWritten(content, temporary.get(path)?.lasting))
         return []
       const item: DiffView = {
@@ -188,8 +188,8 @@ export function filledInBoth(
 }
 
 /** An empty mapping that shows again because the cluster has deleted all beneath it is no edit of the file. */
-function withEmptiedMappings(all: readonly Divergence[]): readonly Divergence[] {
-  return all.map((one): Divergence => {
+function withEmptiedMappings(all: readonly FileDivergence[]): readonly FileDivergence[] {
+  return all.map((one): FileDivergence => {
     const { path, before, after } = one.item
     if (after !== undefined || !isEmptyMapping(plainOf(before))) return one
     const beneath = all.filter(({ item }) => item.path.startsWith(`${path}/`))
@@ -246,7 +246,10 @@ async function readShapes(
   entries: readonly EntryView[],
   base: FileBase,
   secrets: KnownSecrets,
-): Promise<{ readonly stored: readonly Stored[]; readonly opened: ReadonlyMap<string, Json> }> {
+): Promise<{
+  readonly stored: readonly StoredSetting[]
+  readonly opened: ReadonlyMap<string, Json>
+}> {
   const active = new Set(entries.map(({ path }) => path))
   const deleted = base.shapes.flatMap(({ path, isStructured }) => {
     const content = { kind: 'value', value: isStructured ? closedJson : null } as const

@@ -14,23 +14,28 @@ import type { CountersignClient } from '../../../client/api/index.js'
 import { exactLine } from '../../../domain/differences/index.js'
 import type { LocalState } from './local-state.js'
 import type { Setting } from '../read/setting.js'
-import { fieldPathOf, listOfPart, Plain, type RawValue } from '../../../domain/formats/index.js'
+import {
+  fieldPathOf,
+  listOfPart,
+  PlainValue,
+  type RawValue,
+} from '../../../domain/formats/index.js'
 import { fieldsOf, takeOut } from '../secrets/split-secrets.js'
-import type { Facts, Pair } from './verdicts.js'
+import type { Facts, SettingPair } from './verdicts.js'
 
 /** The paths in the order of the files, each with the fingerprint of how it is written. */
 type Form = readonly (readonly [path: string, written: string])[]
 
 interface Proposal {
   readonly changeId: string
-  readonly pairs: Readonly<Record<string, Pair>>
+  readonly pairs: Readonly<Record<string, SettingPair>>
   /** Set if the change writes a layout. */
   readonly form?: Form
 }
 
 interface BaseRecord {
   /** Null where the two have differed from the start. A path that is not listed was in neither. */
-  readonly pairs: Readonly<Record<string, Pair | null>>
+  readonly pairs: Readonly<Record<string, SettingPair | null>>
   readonly form?: Form | undefined
   readonly proposals: readonly Proposal[]
   readonly secrets: readonly string[]
@@ -40,7 +45,7 @@ interface BaseRecord {
 const edited = 'edited'
 
 /** An author who overrules the cluster may have said that the file is not to have the setting. */
-const isInFile = (pair: Pair | null): boolean =>
+const isInFile = (pair: SettingPair | null): boolean =>
   pair !== null && pair.cluster !== '' && pair.file !== '' && pair.file !== edited
 
 export class FileBase {
@@ -50,7 +55,7 @@ export class FileBase {
   readonly #below: string
   readonly #copy: string
   readonly #isNew: boolean
-  readonly #pairs: Map<string, Pair | null>
+  readonly #pairs: Map<string, SettingPair | null>
   #form: Form | undefined
   #proposals: readonly Proposal[]
 
@@ -197,7 +202,7 @@ export class FileBase {
   propose(changeId: string, writes: readonly DiffView[], settings: readonly Setting[]): void {
     const inFiles = new Map(settings.map((setting) => [setting.path, setting]))
     const values = writes.filter(({ path }) => !isLayoutPath(path))
-    const pairs: Record<string, Pair> = {}
+    const pairs: Record<string, SettingPair> = {}
     for (const { path, after } of values) {
       pairs[path] = this.#pairOf(path, inFiles.get(path), after)
       if (after?.kind === 'sealed') this.secrets.add(path)
@@ -257,12 +262,16 @@ export class FileBase {
     } satisfies BaseRecord)
   }
 
-  #set(path: string, pair: Pair): void {
+  #set(path: string, pair: SettingPair): void {
     if (pair.file === '' && pair.cluster === '') this.#pairs.delete(path)
     else this.#pairs.set(path, pair)
   }
 
-  #pairOf(path: string, setting: Setting | undefined, content: EntryContent | undefined): Pair {
+  #pairOf(
+    path: string,
+    setting: Setting | undefined,
+    content: EntryContent | undefined,
+  ): SettingPair {
     const cluster = this.#ofContent(path, content)
     if (setting === undefined) return { file: '', text: '', cluster }
     const { value } = setting
@@ -296,7 +305,7 @@ export class FileBase {
 
 function untypedText(written: RawValue): string {
   return JSON.stringify(written, (_, item: unknown) => {
-    if (item instanceof Plain) return item.text
+    if (item instanceof PlainValue) return item.text
     return item instanceof Map ? { map: [...item] } : item
   })
 }

@@ -5,7 +5,7 @@ import type { HistoryView } from '../../../domain/queries/index.js'
 import type { ClusterReads } from '../../../client/api/internal.js'
 import type { SecretComparer } from '../secrets/known-secrets.js'
 import { hasValue } from './compare-files.js'
-import type { Divergence } from './verdicts.js'
+import type { FileDivergence } from './verdicts.js'
 
 export type Doubt =
   | 'rollback'
@@ -20,7 +20,7 @@ export type Doubt =
 /** A value may hold a reference, or would be written into INI with or without quotes that its program may need. */
 export type SpellingDoubt = 'reference' | 'unquoted' | 'quoted'
 
-export interface Traced extends Divergence {
+export interface Traced extends FileDivergence {
   /** The latest writes of the path, newest first. */
   readonly writes: readonly HistoryView[]
   /** True if one of the earlier writes had the file's value. */
@@ -40,7 +40,7 @@ const changesMax = 200
 export async function traceWrites(
   client: ClusterReads,
   { below, secrets }: { readonly below: string; readonly secrets: SecretComparer },
-  divergences: readonly Divergence[],
+  divergences: readonly FileDivergence[],
 ): Promise<readonly Traced[]> {
   const hasNew = divergences.some(({ item }) => item.before === undefined)
   const written = hasNew ? await readWrittenPaths(client, below) : undefined

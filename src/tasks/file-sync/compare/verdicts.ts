@@ -1,7 +1,7 @@
 /** The pure part of the comparison: one verdict for each setting that is not the same in the files and the cluster. */
 import type { DiffView } from '../../../domain/queries/index.js'
 
-export type Verdict =
+export type SyncVerdict =
   /** Only the file has changed since the base. */
   | 'file'
   /** Only the cluster has. */
@@ -13,16 +13,16 @@ export type Verdict =
   | 'returning'
 
 /** A path at which the files and the cluster differ, or may differ. */
-export interface Divergence {
+export interface FileDivergence {
   /** `after` is the file's value. It is not sealed yet, and must not be shown if it is a secret. */
   readonly item: DiffView
-  readonly verdict: Verdict
+  readonly verdict: SyncVerdict
   /** True for a secret that may or may not be the sealed one. */
   readonly isUncertain: boolean
 }
 
 /** The fingerprints of a path's two values. That of a missing value is empty. */
-export interface Pair {
+export interface SettingPair {
   readonly file: string
   readonly cluster: string
   /** The fingerprint of the file's value without its types, which a file such as `.env` takes from the cluster. */
@@ -33,15 +33,15 @@ export interface Pair {
 }
 
 export interface Facts {
-  readonly now: Pair
+  readonly now: SettingPair
   /** Null if the two have differed from the start. */
-  readonly base: Pair | null
+  readonly base: SettingPair | null
   readonly willReturn: boolean
   /** True if the file may be an export that had the cluster's present value. */
   readonly wasPrinted: boolean
 }
 
-export function verdictOf({ now, base, willReturn, wasPrinted }: Facts): Verdict {
+export function verdictOf({ now, base, willReturn, wasPrinted }: Facts): SyncVerdict {
   if (willReturn) return 'returning'
   if (base === null || (base.isUncompared && base.text === now.text)) return 'unknown'
   if (base.file === now.file) return 'cluster'
@@ -50,5 +50,5 @@ export function verdictOf({ now, base, willReturn, wasPrinted }: Facts): Verdict
   return wasPrinted ? 'unknown' : 'both'
 }
 
-export const isDrift = ({ verdict, isUncertain }: Divergence): boolean =>
+export const isDrift = ({ verdict, isUncertain }: FileDivergence): boolean =>
   verdict !== 'returning' && !isUncertain

@@ -18,7 +18,7 @@ export interface WriteOrigin {
   readonly reason: string
 }
 
-export interface Source {
+export interface WriteSource {
   readonly copy: WorkingCopy
   /** The file or folder, as an import names it in its ids. */
   readonly source: string
@@ -30,7 +30,7 @@ export interface Source {
 /** Returns a function that reads each change once. `setting` is any of the file in question. */
 export function originReader(
   client: CountersignClient,
-  { copy: { clusterId, below }, source }: Source,
+  { copy: { clusterId, below }, source }: WriteSource,
   { file, prefix }: Setting,
 ): (write: HistoryView) => Promise<WriteOrigin> {
   const own = [
@@ -80,7 +80,7 @@ const sourcesOver = (file: string): readonly string[] => [
 
 /** Returns the paths of the files beside this one that these writes were imported from. A copy of this one is none. */
 export async function readPathsOfSiblings(
-  { source, resolved, placing }: Source,
+  { source, resolved, placing }: WriteSource,
   writes: readonly HistoryView[],
   own: ReadonlySet<string>,
 ): Promise<readonly string[]> {

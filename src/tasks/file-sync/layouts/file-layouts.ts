@@ -14,21 +14,21 @@ import {
   laidOut,
   spellingAt,
   spellingOf,
-  type Placed,
+  type PlacedSetting,
   type RawMap,
   type Spelling,
 } from '../../../domain/formats/index.js'
 import { canonicalText } from '../../../core/signing/index.js'
 import { isReordered } from '../../../client/api/internal.js'
 
-export interface FileValue extends Placed {
+export interface FileValue extends PlacedSetting {
   readonly path: Path
   /** `kept`: the cluster's value stays, although the file has another. */
   readonly fate: 'added' | 'changed' | 'same' | 'kept'
 }
 
 /** A mapping whose members have paths of their own. */
-export interface Folder {
+export interface LayoutFolder {
   /** Its place in the file's layout. */
   readonly place: string
   /** How many names lead to it. */
@@ -42,15 +42,15 @@ export interface ImportedFile {
   readonly top: string
   readonly values: readonly FileValue[]
   /** By their paths. */
-  readonly folders: ReadonlyMap<string, Folder>
+  readonly folders: ReadonlyMap<string, LayoutFolder>
 }
 
 export function fileOf(top: string, values: readonly FileValue[]): ImportedFile {
-  const folders = new Map<string, Folder>()
+  const folders = new Map<string, LayoutFolder>()
   for (const value of values) {
     let [path, place] = [top, '']
     for (const [depth, name] of value.names.entries()) {
-      const folder: Folder = folders.get(path) ?? { place, depth, members: new Map() }
+      const folder: LayoutFolder = folders.get(path) ?? { place, depth, members: new Map() }
       folders.set(path, folder)
       if (!folder.members.has(name)) folder.members.set(name, [])
       folder.members.get(name)?.push(value)

@@ -16,7 +16,7 @@ import {
 import { asPartOfFile } from '../../../domain/layouts/index.js'
 import { makeLayout, needsOrder, spellingAt } from '../../../domain/formats/index.js'
 import { canonicalText, sha256OfText } from '../../../core/signing/index.js'
-import { innerText, type Folder, type ImportedFile } from './file-layouts.js'
+import { innerText, type LayoutFolder, type ImportedFile } from './file-layouts.js'
 import { isReordered } from '../../../client/api/internal.js'
 
 /**
@@ -42,7 +42,7 @@ export function withSmallLayouts(file: ImportedFile, active: Layouts, wanted: La
 /** Yields one layout for each run of new names. */
 function* positionsIn(
   path: string,
-  { members }: Folder,
+  { members }: LayoutFolder,
   now: LayoutPlace,
   wanted: LayoutPlace,
 ): Iterable<readonly [Path, Layout]> {

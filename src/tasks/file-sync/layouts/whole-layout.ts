@@ -27,7 +27,7 @@ import {
 } from './file-layouts.js'
 import { among, isReordered, mergeOrder } from '../../../client/api/internal.js'
 
-export interface FileBase {
+export interface WholeLayoutBase {
   /** The index of each path in the files as they were. */
   readonly indexes: ReadonlyMap<Path, number>
   readonly unedited: ReadonlySet<Path>
@@ -40,7 +40,7 @@ interface Merging {
   readonly others: readonly Path[]
   /** True if one of those is in no file. What the layouts say about unknown names then stays. */
   readonly isShared: boolean
-  readonly base: FileBase | undefined
+  readonly base: WholeLayoutBase | undefined
 }
 
 export interface WholeLayout {

@@ -4,7 +4,7 @@ import type { EntryView } from '../../../domain/queries/index.js'
 import { isOfSource } from './change-ids.js'
 import { foldersOver } from '../pull/find-doubts.js'
 import type { ImportPlan, ImportRequest } from './plan-import.js'
-import { mayHold, type LeftOut } from '../read/read-folder.js'
+import { mayHold, type LeftOutFile } from '../read/read-folder.js'
 import { isDrift } from '../compare/verdicts.js'
 
 export interface LeftDrift {
@@ -37,7 +37,11 @@ export function findLeftDrift(
 }
 
 /** A skipped file is no concern of its folder's import if it is stored as one text, or imported on its own. */
-function isSetApart({ path: at, changeId }: EntryView, skipped: LeftOut, folder: string): boolean {
+function isSetApart(
+  { path: at, changeId }: EntryView,
+  skipped: LeftOutFile,
+  folder: string,
+): boolean {
   if (!mayHold(skipped, at)) return false
   const source = path.posix.join(folder, skipped.file)
   return (

@@ -21,7 +21,7 @@ import type { Setting } from '../read/setting.js'
 import { findMovedParts } from '../secrets/former-secrets.js'
 import { carrySecrets, sealSecrets, type Sealing } from '../secrets/seal-secrets.js'
 import { refuseReferences } from './refuse-references.js'
-import { selectEdits, type Selecting, type Selection } from './select-edits.js'
+import { selectEdits, type Selecting, type EditSelection } from './select-edits.js'
 import { WaitingSecrets } from '../secrets/waiting-secrets.js'
 import { temporaryLines } from '../compare/temporary-settings.js'
 
@@ -32,7 +32,7 @@ export interface ImportRequest extends Sealing, Selecting {
   readonly isUnattended?: boolean
 }
 
-export interface ImportPlan extends EarlierPlan, Omit<Selection, 'edits'> {
+export interface ImportPlan extends EarlierPlan, Omit<EditSelection, 'edits'> {
   readonly comparison: FileComparison
   /** What `drift` finds. Set if the import has nothing to propose, and nothing of it waits. */
   readonly drift?: Drift

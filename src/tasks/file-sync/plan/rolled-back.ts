@@ -4,7 +4,7 @@ import type { CountersignClient } from '../../../client/api/index.js'
 import { mapInGroups } from '../../../base/map-in-groups.js'
 import { hasValue, type WorkingCopy } from '../compare/compare-files.js'
 
-export interface RolledBack {
+export interface RolledBackSettings {
   readonly change: ChangeSummary
   /** The paths at which the import would write what this change wrote. */
   readonly paths: readonly string[]
@@ -18,7 +18,7 @@ export async function rolledBackAmong(
   client: CountersignClient,
   { below, secrets }: WorkingCopy,
   differences: readonly DiffView[],
-): Promise<readonly RolledBack[]> {
+): Promise<readonly RolledBackSettings[]> {
   if (differences.length === 0) return []
   const { value: closed } = await client.listChanges({ states: ['ROLLED_BACK'], prefix: below })
   const changes = closed.filter(({ end }) => end?.state !== 'ended')

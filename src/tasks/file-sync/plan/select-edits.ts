@@ -3,14 +3,14 @@ import { hasPlaceholder, listOfPart } from '../../../domain/formats/index.js'
 import type { DiffView, HistoryView } from '../../../domain/queries/index.js'
 import type { CountersignClient } from '../../../client/api/index.js'
 import { isOfSource, type ImportOrigin } from './change-ids.js'
-import { chooseSides, type Choosing, type Side } from '../compare/choose-sides.js'
+import { chooseSides, type Choosing, type SyncSide } from '../compare/choose-sides.js'
 import type { FileComparison, WorkingCopy } from '../compare/compare-files.js'
 import { findUnseenParts } from '../secrets/former-secrets.js'
 import { findOverwrites, type Overwrite } from './overwrites.js'
 import { reshapedPaths } from '../layouts/plan-layouts.js'
-import { mayHold, type LeftOut } from '../read/read-folder.js'
+import { mayHold, type LeftOutFile } from '../read/read-folder.js'
 import { plainOf } from '../read/read-settings.js'
-import { rolledBackAmong, type RolledBack } from './rolled-back.js'
+import { rolledBackAmong, type RolledBackSettings } from './rolled-back.js'
 import type { Sealing } from '../secrets/seal-secrets.js'
 import { isSurelyNoSecret, standsForSecret } from '../secrets/secrets.js'
 import { traceWrites, type Traced } from '../compare/trace-writes.js'
@@ -18,7 +18,7 @@ import { traceWrites, type Traced } from '../compare/trace-writes.js'
 export interface Selecting extends Pick<Sealing, 'secret' | 'notSecret'> {
   readonly copy: WorkingCopy
   readonly choosing: Choosing
-  readonly leftOut: readonly LeftOut[]
+  readonly leftOut: readonly LeftOutFile[]
   readonly origin: ImportOrigin
   readonly author: { readonly person: string }
   readonly prune: boolean
@@ -33,13 +33,13 @@ export interface Selecting extends Pick<Sealing, 'secret' | 'notSecret'> {
   readonly isPipeline?: boolean
 }
 
-export interface Selection {
+export interface EditSelection {
   /** Secrets in them are not sealed yet. */
   readonly edits: readonly DiffView[]
   /** The differences at which the cluster's value stays. */
   readonly staying: readonly Traced[]
   readonly overwrites: readonly Overwrite[]
-  readonly rolledBack: readonly RolledBack[]
+  readonly rolledBack: readonly RolledBackSettings[]
   /** Paths that are not pruned, because a skipped file may set them. */
   readonly kept: readonly string[]
   readonly remarks: readonly string[]
@@ -49,7 +49,7 @@ export async function selectEdits(
   client: CountersignClient,
   request: Selecting,
   comparison: FileComparison,
-): Promise<Selection> {
+): Promise<EditSelection> {
   const { copy, origin, author, choosing, retry } = request
   for (const path of request.secret ?? []) comparison.base.secrets.add(path)
   const { isDeleted, kept, remarks } = planDeletions(request, comparison)
@@ -141,7 +141,7 @@ function usualSide(
   { item: { path, before, after }, verdict, writes, isEarlier, unlike }: Traced,
   { secret, notSecret, isPipeline }: Selecting,
   isOwn: (write: HistoryView | undefined) => boolean,
-): Side | undefined {
+): SyncSide | undefined {
   if (verdict === 'cluster' || verdict === 'returning') return 'cluster'
   if (verdict === 'both') return undefined
   if (before?.kind !== 'sealed') return 'file'
@@ -166,7 +166,7 @@ function usualSide(
 function planDeletions(
   { leftOut, prune, keepOrder }: Selecting,
   { settings, divergences, otherSecrets }: FileComparison,
-): Pick<Selection, 'kept' | 'remarks'> & { readonly isDeleted: (path: string) => boolean } {
+): Pick<EditSelection, 'kept' | 'remarks'> & { readonly isDeleted: (path: string) => boolean } {
   const inFiles = new Set(settings.map(({ path }) => path))
   const isUnread = (path: string): boolean => leftOut.some((each) => mayHold(each, path))
   const gone = divergences

@@ -2,7 +2,7 @@
 import { counted } from '../../../base/wording.js'
 import { namesOf } from '../../../client/changes/path-names.js'
 import type { ImportPlan, ImportRequest } from '../plan/plan-import.js'
-import type { LeftOut } from '../read/read-folder.js'
+import type { LeftOutFile } from '../read/read-folder.js'
 
 /** Says why nothing is proposed. The files match only if `drift` says so too. */
 export function idleText({ waiting, same, drift }: ImportPlan, { leftOut }: ImportRequest): string {
@@ -21,7 +21,7 @@ export function idleText({ waiting, same, drift }: ImportPlan, { leftOut }: Impo
 }
 
 /** Ends a sentence which says that the files agree with the cluster. */
-export function leftOutText({ length }: readonly LeftOut[]): string {
+export function leftOutText({ length }: readonly LeftOutFile[]): string {
   return length === 0
     ? ''
     : `; ${counted(length, 'file was', 'files were')} left out, and not compared`

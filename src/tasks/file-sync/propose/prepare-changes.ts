@@ -25,7 +25,7 @@ import { ImportIds, type ImportOrigin } from '../plan/change-ids.js'
 import { pullRequestTool, type EarlierChange } from '../plan/earlier-imports.js'
 import { expansionNotes } from '../plan/expansion-notes.js'
 import type { ImportPlan } from '../plan/plan-import.js'
-import type { RolledBack } from '../plan/rolled-back.js'
+import type { RolledBackSettings } from '../plan/rolled-back.js'
 import { withoutMaskFindings } from '../secrets/secrets.js'
 import { opOf } from '../plan/split-import.js'
 import { rolledBackText } from './retry.js'
@@ -52,7 +52,7 @@ interface PrepareOptions extends ImportTerms {
     ImportPlan,
     'entries' | 'readership' | 'open' | 'overwrites' | 'overtaken' | 'comparison'
   >
-  readonly rolledBack: readonly RolledBack[]
+  readonly rolledBack: readonly RolledBackSettings[]
   /** True if older changes will be withdrawn first. A preview may then exceed the quota. */
   readonly freesQuota: boolean
   /** The original writes, if the batches have placeholders for their secrets. */

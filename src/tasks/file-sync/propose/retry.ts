@@ -2,10 +2,10 @@
 import { failure } from '../../../base/failures.js'
 import { shortId } from '../../../base/short-id.js'
 import { namesOf } from '../../../client/changes/path-names.js'
-import type { RolledBack } from '../plan/rolled-back.js'
+import type { RolledBackSettings } from '../plan/rolled-back.js'
 
 export function refuseRolledBack(
-  found: readonly RolledBack[],
+  found: readonly RolledBackSettings[],
   retries: readonly string[] = [],
 ): void {
   const refused = found.filter(
@@ -21,6 +21,6 @@ export function refuseRolledBack(
   })
 }
 
-export function rolledBackText({ change, paths }: RolledBack): string {
+export function rolledBackText({ change, paths }: RolledBackSettings): string {
   return `Change ${shortId(change.changeId)} was rolled back, and the files repeat what it wrote to ${namesOf(paths)}.`
 }

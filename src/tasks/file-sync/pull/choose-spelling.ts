@@ -1,6 +1,6 @@
 /** Finds the spelling in which the program of a `.env` or INI file reads a pulled value as it was meant. */
 import path from 'node:path'
-import { expansionsIn, Plain, type Spelling } from '../../../domain/formats/index.js'
+import { expansionsIn, PlainValue, type Spelling } from '../../../domain/formats/index.js'
 import { notedExpansions } from '../plan/expansion-notes.js'
 import type { Setting } from '../read/setting.js'
 import type { SpellingDoubt } from '../compare/trace-writes.js'
@@ -80,5 +80,5 @@ const isQuoted = (setting: Setting | undefined): boolean =>
 
 function textOf(setting: Setting | undefined): string {
   const written = setting?.written
-  return written instanceof Plain ? written.text : typeof written === 'string' ? written : ''
+  return written instanceof PlainValue ? written.text : typeof written === 'string' ? written : ''
 }

@@ -3,7 +3,7 @@ import { foldersOver } from '../../../base/folders-over.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import { listOfPart } from '../../../domain/formats/index.js'
 import { canonicalText, type Json } from '../../../core/signing/index.js'
-import type { Divergence } from '../compare/verdicts.js'
+import type { FileDivergence } from '../compare/verdicts.js'
 import { plainOf } from '../read/read-settings.js'
 import { isStructured } from '../secrets/secrets.js'
 import { fieldsOf } from '../secrets/split-secrets.js'
@@ -11,7 +11,7 @@ import { fieldsOf } from '../secrets/split-secrets.js'
 /** The cluster's values by path. One is undefined if it was deleted, or if no identity opens it. */
 type Opened = ReadonlyMap<string, Json | undefined>
 
-export const isClosed = ({ item }: Divergence, values: Opened): boolean =>
+export const isClosed = ({ item }: FileDivergence, values: Opened): boolean =>
   item.before !== undefined && values.get(item.path) === undefined
 
 /**
@@ -19,27 +19,27 @@ export const isClosed = ({ item }: Divergence, values: Opened): boolean =>
  * fields of a list need none while each item keeps the secrets that it has in the file.
  */
 export function findStaying(
-  divergences: readonly Divergence[],
+  divergences: readonly FileDivergence[],
   values: Opened,
 ): ReadonlySet<string> {
   const closed = new Set(divergences.filter((one) => isClosed(one, values)))
   const byList = groupedBy(divergences, ({ item }) => listOfPart(item.path) ?? item.path)
   // With only some of its new secrets, a list could have a gap, or give one item the secret of another.
-  const needsSecret = (one: Divergence): boolean =>
+  const needsSecret = (one: FileDivergence): boolean =>
     one.item.before?.kind === 'sealed' && (one.item.after === undefined || !closed.has(one))
   const blocked = new Set(
     [...byList].flatMap(([list, its]) =>
       its.some((one) => closed.has(one)) && its.some(needsSecret) ? list : [],
     ),
   )
-  const stays = (one: Divergence): boolean =>
+  const stays = (one: FileDivergence): boolean =>
     closed.has(one) || foldersOver(one.item.path).some((above) => blocked.has(above))
   return new Set(divergences.filter(stays).map(({ item }) => item.path))
 }
 
 /** The files may have the only copy of these that their author can read. `sealed` are the paths that were secrets. */
 export function findLostSecrets(
-  divergences: readonly Divergence[],
+  divergences: readonly FileDivergence[],
   values: Opened,
   sealed: ReadonlySet<string>,
 ): ReadonlySet<string> {
@@ -52,7 +52,7 @@ export function findLostSecrets(
         : canonicalText([list, value])
     }),
   )
-  const isLost = ({ item: { path, before, after } }: Divergence): boolean => {
+  const isLost = ({ item: { path, before, after } }: FileDivergence): boolean => {
     // Any field of a value that is sealed whole may be a secret.
     if (before !== undefined)
       return (

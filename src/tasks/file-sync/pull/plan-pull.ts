@@ -4,25 +4,25 @@ import { listOfPart } from '../../../domain/formats/index.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { CountersignClient } from '../../../client/api/index.js'
 import { isSameWritten } from '../../../domain/differences/index.js'
-import { chooseSides, type Choosing, type Side } from '../compare/choose-sides.js'
+import { chooseSides, type Choosing, type SyncSide } from '../compare/choose-sides.js'
 import { spellerOf } from './choose-spelling.js'
 import type { FileComparison, WorkingCopy } from '../compare/compare-files.js'
 import { foldersOver, withDoubts } from './find-doubts.js'
 import { findLostSecrets, findStaying, isClosed } from './lost-secrets.js'
-import { mayHold, type LeftOut } from '../read/read-folder.js'
+import { mayHold, type LeftOutFile } from '../read/read-folder.js'
 import type { Setting } from '../read/setting.js'
 import { traceWrites, type Traced } from '../compare/trace-writes.js'
-import type { Divergence } from '../compare/verdicts.js'
+import type { FileDivergence } from '../compare/verdicts.js'
 import {
   originReader,
   readPathsOfSiblings,
-  type Source,
+  type WriteSource,
   type WriteOrigin,
 } from '../compare/write-origins.js'
 
-export interface Pulling extends Source {
+export interface Pulling extends WriteSource {
   readonly choosing: Choosing
-  readonly leftOut: readonly LeftOut[]
+  readonly leftOut: readonly LeftOutFile[]
   readonly keepOrder: boolean | undefined
 }
 
@@ -124,7 +124,7 @@ export function findNotPulled(
 }
 
 async function openValue(
-  { item }: Divergence,
+  { item }: FileDivergence,
   { secrets }: WorkingCopy,
 ): Promise<Json | undefined> {
   const { path, before } = item
@@ -194,7 +194,7 @@ function usualSide({
   writes,
   doubt,
   spellingDoubt,
-}: Traced): Side | undefined {
+}: Traced): SyncSide | undefined {
   // The file's list may be split at a field that the cluster has never sealed. Such a part goes with its list.
   const followsList = verdict === 'cluster' && listOfPart(item.path) !== undefined
   if (verdict === 'file' || (writes.length === 0 && !followsList)) return 'file'
@@ -207,10 +207,10 @@ function usualSide({
 async function addedSecrets(
   { entries, otherSecrets, base }: FileComparison,
   { secrets }: WorkingCopy,
-): Promise<readonly Divergence[]> {
+): Promise<readonly FileDivergence[]> {
   const paths = new Set(otherSecrets)
   for (const { path } of base.shapes) paths.delete(path)
-  const added: Divergence[] = []
+  const added: FileDivergence[] = []
   for (const { path, modRevision, content: before } of entries) {
     if (!paths.has(path) || before.kind !== 'sealed') continue
     if ((await secrets.open(path, before)) === undefined) continue

@@ -40,7 +40,11 @@ export function withDigests(
 }
 
 /** Returns the prefix, value or part that a name means. A field that is no part stands for its whole value. */
-export function findCompared(name: string, below: string, { settings, entries }: Compared): string {
+export function findCompared(
+  name: string,
+  below: string,
+  { settings, entries }: ComparedSettings,
+): string {
   const paths = [...settings, ...entries].map(({ path }) => path)
   const place = pathsOfName(name, below).find((one) =>
     paths.some((path) => `${path}/`.startsWith(one.replace(/\/?$/, '/'))),
@@ -54,7 +58,7 @@ export function findCompared(name: string, below: string, { settings, entries }:
   return findPath(name, below, [...spellings, ...paths.map((path) => ({ spelled: path, path }))])
 }
 
-export type Compared = Pick<FileComparison, 'settings' | 'entries'>
+export type ComparedSettings = Pick<FileComparison, 'settings' | 'entries'>
 
 interface Spelling {
   readonly spelled: string

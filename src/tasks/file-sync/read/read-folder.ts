@@ -19,11 +19,11 @@ interface SettingsFile {
   readonly shown: string
   /** The prefix for the file's settings. It ends in "/". */
   readonly below: string
-  /** See {@link LeftOut.holds}. Used if the file turns out to be empty. */
+  /** See {@link LeftOutFile.holds}. Used if the file turns out to be empty. */
   readonly holds: readonly string[]
 }
 
-export interface LeftOut {
+export interface LeftOutFile {
   readonly file: string
   readonly why: string
   /**
@@ -43,9 +43,9 @@ export async function filesInFolder(
   root: string,
   below: string,
   stemOf: (name: string) => string | undefined,
-): Promise<{ readonly files: readonly SettingsFile[]; readonly leftOut: readonly LeftOut[] }> {
+): Promise<{ readonly files: readonly SettingsFile[]; readonly leftOut: readonly LeftOutFile[] }> {
   const files: SettingsFile[] = []
-  const leftOut: LeftOut[] = []
+  const leftOut: LeftOutFile[] = []
   await walk('', below, [await realpath(root)])
   return { files, leftOut }
 
@@ -131,7 +131,7 @@ function coveredBy(name: string, prefix: string): readonly string[] {
     .map((stem) => pathOfName(prefix, stem))
 }
 
-export function mayHold({ holds }: LeftOut, at: string): boolean {
+export function mayHold({ holds }: LeftOutFile, at: string): boolean {
   return holds.some((covered) => {
     if (!covered.endsWith('/')) return at === covered || at.startsWith(`${covered}/`)
     return at.startsWith(covered) && !at.slice(covered.length).includes('/')
@@ -139,7 +139,7 @@ export function mayHold({ holds }: LeftOut, at: string): boolean {
 }
 
 /** Returns one line per reason, however many files were skipped. */
-export function leftOutLines(leftOut: readonly LeftOut[]): readonly string[] {
+export function leftOutLines(leftOut: readonly LeftOutFile[]): readonly string[] {
   return [...groupedBy(leftOut, ({ why }) => why)].map(
     ([why, files]) =>
       `left out: ${firstFew(files, shownMax, ({ file }) => escapeLine(file))} (${why})`,

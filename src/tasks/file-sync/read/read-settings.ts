@@ -28,13 +28,13 @@ import {
   spellingOf,
   valueAt,
   type RawValue,
-  type Reading,
+  type SettingsReading,
 } from '../../../domain/formats/index.js'
 import { readCurrent } from '../../../client/api/index.js'
 import { contentLine } from '../../../domain/differences/index.js'
 import type { ClusterReads } from '../../../client/api/internal.js'
 import { convertedSettings, isComparedWith } from './converted-flags.js'
-import { filesInFolder, leftOutLines, type LeftOut } from './read-folder.js'
+import { filesInFolder, leftOutLines, type LeftOutFile } from './read-folder.js'
 import type { Placing, Setting } from './setting.js'
 import { maskedValue } from '../secrets/secrets.js'
 
@@ -42,8 +42,8 @@ import { maskedValue } from '../secrets/secrets.js'
 export async function readSettings(
   place: string,
   placing: Placing,
-  leftOut: LeftOut[] = [],
-  given: Reading = {},
+  leftOut: LeftOutFile[] = [],
+  given: SettingsReading = {},
 ): Promise<readonly Setting[]> {
   const reading = { ...given, keepsEmptySections: true }
   const settings = (await isFolder(place))
@@ -90,7 +90,7 @@ async function isFolder(place: string): Promise<boolean> {
 async function settingsInFile(
   file: string,
   { below, levels, format: given, environment }: Placing,
-  reading: Reading,
+  reading: SettingsReading,
 ): Promise<readonly Setting[]> {
   const name = file === '-' ? 'standard input' : path.basename(file)
   const format = given ?? formatOf(file) ?? (path.extname(file) === '' ? undefined : 'text')
@@ -110,8 +110,8 @@ function settingsOrFlagsIn(document: RawValue, file: string, placing: Placing): 
 async function settingsInFolder(
   root: string,
   placing: Placing,
-  leftOut: LeftOut[],
-  reading: Reading,
+  leftOut: LeftOutFile[],
+  reading: SettingsReading,
 ): Promise<readonly Setting[]> {
   const { below, format: given } = placing
   const found = await filesInFolder(root, below, given === 'text' ? (name) => name : stemOf)

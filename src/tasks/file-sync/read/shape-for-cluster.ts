@@ -4,7 +4,7 @@ import type { SealTarget } from '../../../client/api/index.js'
 import { readPolicies, type ClusterReads } from '../../../client/api/internal.js'
 import { readReadership } from '../../../client/changes/index.js'
 import type { Setting } from './setting.js'
-import { shapeSettings, type Shaping, type Stored } from './shape-settings.js'
+import { shapeSettings, type Shaping, type StoredSetting } from './shape-settings.js'
 import { fieldPathOf } from '../../../domain/formats/index.js'
 
 export interface ClusterShaping extends Omit<Shaping, 'maySplit'> {
@@ -14,7 +14,7 @@ export interface ClusterShaping extends Omit<Shaping, 'maySplit'> {
 export async function shapeForCluster(
   client: ClusterReads,
   settings: readonly Setting[],
-  entries: readonly Stored[],
+  entries: readonly StoredSetting[],
   options: ClusterShaping,
 ): Promise<readonly Setting[]> {
   const lists: string[] = []

@@ -30,7 +30,7 @@ import { plainOf, settingsIn } from './read-settings.js'
 import type { Setting } from './setting.js'
 import { splitSecrets, type Splitting } from '../secrets/split-secrets.js'
 
-export type Stored = Pick<EntryView, 'path' | 'content'>
+export type StoredSetting = Pick<EntryView, 'path' | 'content'>
 
 export interface Shaping extends Splitting {
   /** The sealed values that the author can open. Without them, the names in a sealed mapping are the file's. */
@@ -39,7 +39,7 @@ export interface Shaping extends Splitting {
 
 export function shapeSettings(
   settings: readonly Setting[],
-  entries: readonly Stored[],
+  entries: readonly StoredSetting[],
   options: Shaping = {},
 ): readonly Setting[] {
   // What only stands for the shape of a deleted list is no value to compare with.
@@ -61,7 +61,7 @@ export function shapeSettings(
 /** Like {@link shapeSettings}, but the secrets stay in their lists. */
 export function shapeFiles(
   settings: readonly Setting[],
-  entries: readonly Stored[],
+  entries: readonly StoredSetting[],
   options: Shaping = {},
 ): readonly Setting[] {
   const values = shapesOf(entries, options)
@@ -76,7 +76,10 @@ export function shapeFiles(
 }
 
 /** Returns the active values with their parts in them. A value that is also a folder is left out, as no file has both. */
-function shapesOf(entries: readonly Stored[], { opened }: Shaping): ReadonlyMap<string, Json> {
+function shapesOf(
+  entries: readonly StoredSetting[],
+  { opened }: Shaping,
+): ReadonlyMap<string, Json> {
   const all = new Map(
     entries.map(({ path, content }): [string, Json] => {
       if (content.kind !== 'sealed') return [path, content.value]

@@ -9,7 +9,7 @@ import type { ClusterReads } from '../../../client/api/internal.js'
 import type { KnownSecrets, SecretComparer } from './known-secrets.js'
 import { plainOf } from '../read/read-settings.js'
 import type { Setting } from '../read/setting.js'
-import type { Divergence } from '../compare/verdicts.js'
+import type { FileDivergence } from '../compare/verdicts.js'
 
 const changesMax = 50
 
@@ -71,7 +71,7 @@ export async function findMovedSecrets(
  * the parts that would give way to new parts although the file is not known to have had their secrets.
  */
 export async function findUnseenParts(
-  divergences: readonly Divergence[],
+  divergences: readonly FileDivergence[],
   secrets: KnownSecrets,
 ): Promise<ReadonlySet<string>> {
   const unseen = new Set<string>()

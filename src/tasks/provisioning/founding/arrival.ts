@@ -1,19 +1,19 @@
 /** What a person or a node hands in to the founder of a cluster. */
 import { isId } from '../../../core/approval/index.js'
 import { badInput } from '../../../base/failures.js'
-import { Fields } from '../../../domain/formats/index.js'
+import { DocumentFields } from '../../../domain/formats/index.js'
 import { shortCode, type Json } from '../../../core/signing/index.js'
 import { decodeKeyRequest, type KeyRequest } from '../key-request.js'
 import { decodeNodeRequest, requestCode, type NodeRequest } from '../node-request.js'
 
 /** The document is the one that `key new` writes into a file. */
-export type HandedIn = { readonly person: Json } | { readonly node: Json }
+export type FounderKeys = { readonly person: Json } | { readonly node: Json }
 
 export type Arrival = {
   readonly id: string
   /** The short code that the owner of the keys sees too. */
   readonly code: string
-  readonly handedIn: HandedIn
+  readonly handedIn: FounderKeys
 } & (
   | { readonly kind: 'person'; readonly request: KeyRequest }
   | { readonly kind: 'node'; readonly request: NodeRequest }
@@ -24,11 +24,11 @@ export const accountsOf = (arrival: Arrival): readonly string[] =>
 
 /** `request` is answered at once, and `wait` when there is news. `done` says that the files are on the joiner's disk. */
 export const steps = ['request', 'wait', 'done'] as const
-export type Step = (typeof steps)[number]
+export type ArrivalStep = (typeof steps)[number]
 
 /** Throws unless the keys of the request have signed it. */
 export function decodeArrival(document: Json): Arrival {
-  const fields = new Fields(document, '')
+  const fields = new DocumentFields(document, '')
   const node = fields.any('node')
   if (node !== undefined) {
     fields.end()

@@ -8,10 +8,10 @@ import { causeMessageOf, CountersignError } from '../../../base/errors.js'
 import { badInput, cancelled, failure } from '../../../base/failures.js'
 import { readBounded } from '../../../base/read-bounded.js'
 import { isRelayUrl, type FoundingInvitation } from '../../../client/api/invitations/index.js'
-import { Fields } from '../../../domain/formats/index.js'
+import { DocumentFields } from '../../../domain/formats/index.js'
 import { toHex, type Json } from '../../../core/signing/index.js'
-import type { Answer } from './answer.js'
-import type { HandedIn, Step } from './arrival.js'
+import type { FoundingAnswer } from './answer.js'
+import type { FounderKeys, ArrivalStep } from './arrival.js'
 import { foundingLimits } from './limits.js'
 import { pinOf } from './listener.js'
 import { publicFilesIn } from './public-files.js'
@@ -33,16 +33,16 @@ const retryMs = 500
 /** Once the founder has answered, an outage is waited out until the invitation ends. */
 export async function waitForCluster(
   invitation: Destination,
-  handedIn: HandedIn,
+  handedIn: FounderKeys,
   { signal, onContact }: Waiting,
-): Promise<Extract<Answer, { state: 'created' }>> {
+): Promise<Extract<FoundingAnswer, { state: 'created' }>> {
   const latestEnd = performance.now() + foundingLimits.invitationMsMax
   let endsAt = 0
   let hasContact = false
   for (;;) {
-    const step: Step = hasContact ? 'wait' : 'request'
+    const step: ArrivalStep = hasContact ? 'wait' : 'request'
     const began = performance.now()
-    const answer: Answer | null = await call(invitation, step, handedIn, signal).catch(
+    const answer: FoundingAnswer | null = await call(invitation, step, handedIn, signal).catch(
       (thrown: unknown) => {
         if (signal.aborted) throw cancelled('Interrupted. Run the same command again to continue.')
         if (thrown instanceof CountersignError) throw thrown
@@ -61,16 +61,16 @@ export async function waitForCluster(
 }
 
 /** Lets the founder stop listening. A failure is ignored, because the joiner already has all that it needs. */
-export async function reportDone(invitation: Destination, handedIn: HandedIn): Promise<void> {
+export async function reportDone(invitation: Destination, handedIn: FounderKeys): Promise<void> {
   await call(invitation, 'done', handedIn, AbortSignal.timeout(5000)).catch(() => undefined)
 }
 
 async function call(
   invitation: Destination,
-  step: Step,
-  handedIn: HandedIn,
+  step: ArrivalStep,
+  handedIn: FounderKeys,
   signal: AbortSignal,
-): Promise<Answer> {
+): Promise<FoundingAnswer> {
   const { address, instead } = invitation
   if (!isRelayUrl(address))
     return callListener({ ...invitation, address: instead ?? address }, step, handedIn, signal)
@@ -80,10 +80,10 @@ async function call(
 
 async function callListener(
   { address, pin, secret }: FoundingInvitation,
-  step: Step,
-  handedIn: HandedIn,
+  step: ArrivalStep,
+  handedIn: FounderKeys,
   signal: AbortSignal,
-): Promise<Answer> {
+): Promise<FoundingAnswer> {
   signal.throwIfAborted()
   // The pin takes the place of a CA. Nothing is sent before it has been checked.
   const socket = connect({
@@ -124,8 +124,8 @@ async function callListener(
   }
 }
 
-function decodeAnswer(text: string): Answer {
-  const fields = new Fields(JSON.parse(text) as Json, "The founder's answer")
+function decodeAnswer(text: string): FoundingAnswer {
+  const fields = new DocumentFields(JSON.parse(text) as Json, "The founder's answer")
   const state = fields.text('state')
   if (state === 'waiting') return { state, remainingMs: fields.whole('remainingMs') }
   if (state === 'refused') return { state, reason: fields.text('reason') }

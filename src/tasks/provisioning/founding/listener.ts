@@ -27,7 +27,7 @@ export interface ListenerOptions extends HostPort, Founder {
   readonly identity: ListenerIdentity
 }
 
-export interface Listener {
+export interface FoundingListener {
   /** Answers the callers that wait for news. */
   readonly wake: () => void
   readonly close: () => Promise<void>
@@ -50,7 +50,7 @@ const lastAnswersMs = 1000
 
 export async function listenForArrivals(
   options: ListenerOptions,
-): Promise<Listener & { readonly port: number }> {
+): Promise<FoundingListener & { readonly port: number }> {
   const { host, port, identity } = options
   const reception = new Reception(options)
   const sockets = new Set<Socket>()

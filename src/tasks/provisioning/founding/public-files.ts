@@ -7,7 +7,7 @@ import { certificatesOrNone } from '../../../base/certificates.js'
 import { badInput, unlessRefused } from '../../../base/failures.js'
 import { replaceFile } from '../../../base/replace-file.js'
 import type { ClusterFile, ClusterNode } from '../../../client/api/index.js'
-import { Fields } from '../../../domain/formats/index.js'
+import { DocumentFields } from '../../../domain/formats/index.js'
 import {
   copyKeyDescription,
   encodeCanonical,
@@ -17,7 +17,7 @@ import {
 import { clusterFileText, nodeDocument } from '../cluster-folder.js'
 import { accountsOf, type Arrival } from './arrival.js'
 
-export interface PublicFiles {
+export interface FoundingFiles {
   /** The text of genesis.json. */
   readonly genesis: string
   readonly ca: string
@@ -29,17 +29,17 @@ export interface Founded {
   readonly clusterId: string
 }
 
-export function publicFilesIn(document: Json | undefined): PublicFiles {
-  const fields = new Fields(document, 'files')
+export function publicFilesIn(document: Json | undefined): FoundingFiles {
+  const fields = new DocumentFields(document, 'files')
   const nodes = fields.list('nodes').map((item) => {
-    const node = new Fields(item, 'files.nodes')
+    const node = new DocumentFields(item, 'files.nodes')
     return { id: node.text('id'), client: node.text('client'), status: node.text('status') }
   })
   return { genesis: fields.text('genesis'), ca: fields.text('ca'), nodes }
 }
 
 /** Throws INPUT_INVALID unless genesis has the joiner exactly as requested, and the addresses are those of its nodes. */
-export function checkPublicFiles(files: PublicFiles, self: Arrival): Founded {
+export function checkPublicFiles(files: FoundingFiles, self: Arrival): Founded {
   const { genesis, clusterId } = unlessRefused(decodeGenesis(Buffer.from(files.genesis)))
   const problem =
     problemWith(genesis, self) ??
@@ -87,7 +87,7 @@ function problemWithAccounts(genesis: Genesis, self: Arrival): string | null {
 }
 
 /** Genesis has no client ports, but its short code covers the hosts. */
-function problemWithNodes(genesis: Genesis, { nodes, ca }: PublicFiles): string | null {
+function problemWithNodes(genesis: Genesis, { nodes, ca }: FoundingFiles): string | null {
   if (certificatesOrNone(ca).length !== 1) return 'they must have exactly one CA certificate'
   const hostOf = (address: string): string | undefined =>
     isAddress(address) ? parseAddress(address)?.host : undefined
@@ -107,7 +107,7 @@ function isSame(one: object, other: object): boolean {
 /** cluster.json is written last, and from checked fields only. */
 export async function writePublicFiles(
   folder: string,
-  { genesis, ca, nodes, restores = [] }: PublicFiles & Pick<ClusterFile, 'restores'>,
+  { genesis, ca, nodes, restores = [] }: FoundingFiles & Pick<ClusterFile, 'restores'>,
   { clusterId, genesis: { name } }: Founded,
 ): Promise<void> {
   await mkdir(folder, { recursive: true })

@@ -1,11 +1,11 @@
 /** Answers the calls of those who join, however the calls have reached the founder. */
 import { EventEmitter } from 'node:events'
-import type { Answer } from './answer.js'
-import type { Arrival, Step } from './arrival.js'
+import type { FoundingAnswer } from './answer.js'
+import type { Arrival, ArrivalStep } from './arrival.js'
 
 export interface Founder {
   /** `from` says where the call came from, such as an IP address. */
-  readonly answer: (arrival: Arrival, from: string) => Promise<Answer>
+  readonly answer: (arrival: Arrival, from: string) => Promise<FoundingAnswer>
   readonly done: (arrival: Arrival) => Promise<void>
 }
 
@@ -21,7 +21,7 @@ export class Reception {
     this.#founder = founder
   }
 
-  async respond(step: Step, arrival: Arrival, from: string): Promise<Answer> {
+  async respond(step: ArrivalStep, arrival: Arrival, from: string): Promise<FoundingAnswer> {
     const { answer, done } = this.#founder
     // Listen first, so that news during the first answer is not missed.
     const hold = this.#holdUntilNews()

@@ -13,10 +13,16 @@ import { readBounded } from '../../../base/read-bounded.js'
 import { listOf, membersOf, textOf } from '../../../base/unknown-json.js'
 import { encodeInvitation, type FoundingInvitation } from '../../../client/api/invitations/index.js'
 import { pae, type Json } from '../../../core/signing/index.js'
-import type { Answer } from './answer.js'
-import { decodeArrival, steps, type Arrival, type HandedIn, type Step } from './arrival.js'
+import type { FoundingAnswer } from './answer.js'
+import {
+  decodeArrival,
+  steps,
+  type Arrival,
+  type FounderKeys,
+  type ArrivalStep,
+} from './arrival.js'
 import { foundingLimits } from './limits.js'
-import { pinOf, type Listener, type ListenerIdentity } from './listener.js'
+import { pinOf, type FoundingListener, type ListenerIdentity } from './listener.js'
 import { Reception, type Founder } from './reception.js'
 
 export interface RelayedOptions extends Founder {
@@ -31,7 +37,7 @@ const retryMs = 1000
 /** Returns the text of the founder's answer. `url` differs from the invitation's for a pod beside the relay. */
 export async function callThroughRelay(
   invitation: FoundingInvitation,
-  { url, step, handedIn }: { url: string; step: Step; handedIn: HandedIn },
+  { url, step, handedIn }: { url: string; step: ArrivalStep; handedIn: FounderKeys },
   signal: AbortSignal,
 ): Promise<string> {
   // With the nonce, an earlier answer does not fit this call.
@@ -48,7 +54,7 @@ export async function callThroughRelay(
 }
 
 /** Takes calls from the relay until it is closed. A relay that does not exist yet is waited for. */
-export function answerThroughRelay(options: RelayedOptions): Listener {
+export function answerThroughRelay(options: RelayedOptions): FoundingListener {
   const { invitation, identity, onContact } = options
   const reception = new Reception(options)
   const stop = new AbortController()
@@ -102,8 +108,8 @@ export function answerThroughRelay(options: RelayedOptions): Listener {
   }
 }
 
-async function respond(reception: Reception, call: string): Promise<Answer> {
-  let step: Step | undefined
+async function respond(reception: Reception, call: string): Promise<FoundingAnswer> {
+  let step: ArrivalStep | undefined
   let arrival: Arrival
   try {
     if (call.length > foundingLimits.requestBytesMax) throw new Error('The request is too large.')

@@ -3,17 +3,17 @@ import path from 'node:path'
 import { ignoring } from '../../../base/failures.js'
 import type { ClusterDirectory, ClusterNode as ListedNode } from '../../../client/api/index.js'
 
-export interface ClusterNode extends Omit<ListedNode, 'joined'> {
+export interface LaunchedNode extends Omit<ListedNode, 'joined'> {
   readonly config: string
   /** True if the node was added after genesis. Its membership may still be waiting for approval. */
   readonly joined: boolean
 }
 
-export interface ClusterFile extends Pick<
+export interface LauncherFile extends Pick<
   ClusterDirectory,
   'directory' | 'clusterId' | 'name' | 'ca'
 > {
-  readonly nodes: readonly ClusterNode[]
+  readonly nodes: readonly LaunchedNode[]
 }
 
 interface Stored extends Pick<ClusterDirectory, 'clusterId' | 'name' | 'ca' | 'nodes'> {
@@ -21,7 +21,7 @@ interface Stored extends Pick<ClusterDirectory, 'clusterId' | 'name' | 'ca' | 'n
 }
 
 /** Returns undefined if the directory holds no cluster. */
-export async function readClusterFile(directory: string): Promise<ClusterFile | undefined> {
+export async function readClusterFile(directory: string): Promise<LauncherFile | undefined> {
   const text = await readFile(path.join(directory, 'cluster.json'), 'utf8').catch(
     ignoring('ENOENT'),
   )

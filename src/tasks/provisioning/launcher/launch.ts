@@ -13,7 +13,7 @@ import { splitAddress } from '../../../base/address.js'
 import { CountersignError, messageOf } from '../../../base/errors.js'
 import { onSignals, stopSignals } from '../../../base/process-signals.js'
 import { lockHolder } from '../../../server/storage/lock-holder.js'
-import { readClusterFile, type ClusterFile, type ClusterNode } from './cluster-file.js'
+import { readClusterFile, type LauncherFile, type LaunchedNode } from './cluster-file.js'
 import { NodeProcess } from './node-process.js'
 
 export interface LaunchOptions {
@@ -30,7 +30,7 @@ export interface LaunchOptions {
 }
 
 export interface RunningCluster {
-  readonly file: ClusterFile
+  readonly file: LauncherFile
   readonly nodes: readonly NodeProcess[]
   node(id: string): NodeProcess
   leader(): Promise<string | undefined>
@@ -48,7 +48,7 @@ async function setAsideLog(file: string): Promise<void> {
 const leaveWithinMs = 5_000
 
 /** Fails if the address is in use, because the other program would be mistaken for the node. */
-async function refuseTaken({ id, config }: ClusterNode, address: string): Promise<void> {
+async function refuseTaken({ id, config }: LaunchedNode, address: string): Promise<void> {
   const deadline = performance.now() + leaveWithinMs
   while (await isAnswered(address)) {
     if (performance.now() < deadline) {
@@ -180,7 +180,7 @@ async function orAborted(work: Promise<unknown>, signal: AbortSignal | undefined
 }
 
 async function askForLeader(
-  file: ClusterFile,
+  file: LauncherFile,
   nodes: readonly NodeProcess[],
 ): Promise<string | undefined> {
   const client = connect({ addresses: file.nodes.map((node) => node.client), ca: file.ca })
@@ -197,12 +197,12 @@ async function askForLeader(
   }
 }
 
-export interface RunOptions extends LaunchOptions {
+export interface LaunchRunOptions extends LaunchOptions {
   /** Lines to print once the cluster is ready. */
   readonly next: readonly string[]
   readonly print: (line: string) => void
   /** Called once when the cluster is ready, and awaited before its addresses are printed. It must not reject. */
-  readonly serving?: (file: ClusterFile, leader: string | undefined) => void | Promise<void>
+  readonly serving?: (file: LauncherFile, leader: string | undefined) => void | Promise<void>
   /** Awaited before the nodes are stopped. It must not reject. */
   readonly stopping?: () => Promise<void>
 }
@@ -211,7 +211,7 @@ export interface RunOptions extends LaunchOptions {
  * Runs the cluster in the foreground until a stop signal or SIGHUP, or until its last node has exited. If a single
  * node exits, that is reported and the others keep running. Returns the exit code.
  */
-export async function runCluster(options: RunOptions): Promise<number> {
+export async function runCluster(options: LaunchRunOptions): Promise<number> {
   const { print } = options
   const controller = new AbortController()
   const stopAsked = new Promise<'asked'>((resolve) => {
@@ -250,7 +250,7 @@ export async function runCluster(options: RunOptions): Promise<number> {
 }
 
 function printAddresses(
-  file: ClusterFile,
+  file: LauncherFile,
   leader: string | undefined,
   print: (line: string) => void,
 ): void {

@@ -5,7 +5,7 @@ import { badInput } from '../../../base/failures.js'
 import {
   documentBytesMax,
   formatOf,
-  textOf,
+  decodeFile,
   type SettingsFormat,
 } from '../../../domain/formats/index.js'
 import { escapeLine } from '../../../domain/wording/index.js'
@@ -95,7 +95,7 @@ function SourceForm({
     if (file.size > documentBytesMax)
       throw badInput(`${file.name} is larger than ${documentBytesMax} bytes.`)
     change({
-      text: textOf(new Uint8Array(await file.arrayBuffer()), file.name),
+      text: decodeFile(new Uint8Array(await file.arrayBuffer()), file.name),
       format: formatOf(file.name),
     })
   }

@@ -14,7 +14,7 @@ const progress = { kind: 'progress', caughtUp: true }
 const resuming = { kind: 'resuming' }
 const snapshot = { kind: 'snapshot' }
 
-/** Returns each batch as its revision, its paths, and whether a unit may take it. */
+/** Returns each batch as its revision, its paths, and whether a replica may take it. */
 async function batchesOf(...events: readonly unknown[]): Promise<unknown[]> {
   const batches: unknown[] = []
   for await (const event of settle(Readable.from(events))) {

@@ -2,25 +2,33 @@
 import t from 'tap'
 import {
   initialState,
-  type Attempt,
+  type ComparisonAttempt,
   type Happening,
-  type Order,
+  type ComparisonOrder,
   type OwnFinding,
   type Phase,
-  type State,
+  type ComparisonState,
 } from '../../../../src/client/replica/comparison/states.js'
 import { step } from '../../../../src/client/replica/comparison/step.js'
 import { Values } from '../../../../src/client/replica/decision/values.js'
-import type { Health } from '../../../../src/client/replica/index.js'
+import type { ProgramHealth } from '../../../../src/client/replica/index.js'
 import { failingMsMin } from '../../../../src/client/replica/limits.js'
-import type { Symptom, Turn } from '../../../../src/domain/rollouts/index.js'
+import type { ComparisonSymptom, Turn } from '../../../../src/domain/rollouts/index.js'
 import { SeededRandom } from '../../../support/random.js'
 
 const changeId = 'ab'.repeat(16)
 const nowMs = 1_000_000
 
-const orderOf = (kind: Order['kind'], symptom: Symptom): Order => ({ kind, changeId, symptom })
-const attemptOf = (kind: Order['kind'], symptom: Symptom, untilMs = nowMs + 60_000): Attempt => ({
+const orderOf = (kind: ComparisonOrder['kind'], symptom: ComparisonSymptom): ComparisonOrder => ({
+  kind,
+  changeId,
+  symptom,
+})
+const attemptOf = (
+  kind: ComparisonOrder['kind'],
+  symptom: ComparisonSymptom,
+  untilMs = nowMs + 60_000,
+): ComparisonAttempt => ({
   ...orderOf(kind, symptom),
   values: new Values(),
   untilMs,
@@ -31,15 +39,22 @@ const earlier = attemptOf('earlier', 'failure')
 const expired = attemptOf('earlier', 'failure', nowMs)
 const earlierForRequests = attemptOf('earlier', 'requests')
 
-const at = (phase: Phase, rest: Partial<State> = {}): State => ({ ...initialState, phase, ...rest })
-const unwell = (symptom: Symptom, forMs = failingMsMin) =>
+const at = (phase: Phase, rest: Partial<ComparisonState> = {}): ComparisonState => ({
+  ...initialState,
+  phase,
+  ...rest,
+})
+const unwell = (symptom: ComparisonSymptom, forMs = failingMsMin) =>
   ({ kind: 'unwell', symptom, sinceMs: nowMs - forMs }) as const
 const crashed = { kind: 'crashed', untilMs: nowMs + 1000 } as const
 const offering = { reported: { kind: 'offer' } } as const
 const verifying = at({ kind: 'verifying', from: unwell('failure'), order: earlier }, offering)
-const ready = (attempt: Attempt): State =>
+const ready = (attempt: ComparisonAttempt): ComparisonState =>
   at({ kind: 'ready', from: unwell(attempt.symptom), attempt }, { reported: { kind: 'ready' } })
-const trying = (attempt: Attempt, health: 'starting' | 'healthy' | 'failing'): State =>
+const trying = (
+  attempt: ComparisonAttempt,
+  health: 'starting' | 'healthy' | 'failing',
+): ComparisonState =>
   at(
     { kind: 'trying', attempt, sinceMs: nowMs - 1000 },
     { reported: { kind: attempt.kind, changeId, health }, standIn: attempt, owesStart: true },
@@ -48,10 +63,10 @@ const switching = {
   ...trying(earlier, 'starting'),
   phase: { kind: 'switching', attempt: earlier },
 } as const
-const returning = (warmAtMs: number): State =>
+const returning = (warmAtMs: number): ComparisonState =>
   at({ kind: 'returning', warmAtMs }, { reported: { kind: 'returning' } })
 
-const sees = (health: Health, requests: OwnFinding = 'unclear'): Happening => ({
+const sees = (health: ProgramHealth, requests: OwnFinding = 'unclear'): Happening => ({
   kind: 'observed',
   health,
   requests,
@@ -67,7 +82,7 @@ const due = { kind: 'due' } as const
 const crash = { kind: 'ended', isFailure: true } as const
 
 /** Returns the next phase, what its reports say, and the actions other than warnings. */
-function after(state: State, happening: Happening): string {
+function after(state: ComparisonState, happening: Happening): string {
   const { state: next, actions } = step(state, { ...happening, nowMs })
   const said = [next.reported?.kind ?? '-', next.reported?.health ?? []].flat()
   const done = actions.flatMap(({ kind }) => (kind === 'warn' ? [] : kind))
@@ -75,7 +90,7 @@ function after(state: State, happening: Happening): string {
 }
 
 // prettier-ignore
-const table: readonly (readonly [what: string, State, Happening, next: string])[] = [
+const table: readonly (readonly [what: string, ComparisonState, Happening, next: string])[] = [
   ['a well replica follows no order', initialState, tryEarlier, 'well | - | -'],
   ['a failure begins the wait', initialState, sees('failing'), 'unwell | - | wait'],
   ['so do raised errors', initialState, sees('healthy', 'raised'), 'unwell | - | wait'],
@@ -138,7 +153,7 @@ await t.test('each transition', async (t) => {
 })
 
 await t.test('a replica that serves remembers the order that it follows', async (t) => {
-  const followedAfter = (attempt: Attempt) =>
+  const followedAfter = (attempt: ComparisonAttempt) =>
     step(ready(attempt), { ...tryEarlier, nowMs }).state.followed
   t.same(followedAfter(earlierForRequests), [orderOf('earlier', 'requests')])
   t.same(followedAfter(earlier), [])

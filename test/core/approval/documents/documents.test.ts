@@ -9,7 +9,7 @@ import {
   type Op,
   type Person,
   type PersonKey,
-  type Signal,
+  type Metric,
 } from '../../../../src/core/approval/index.js'
 import {
   envelopeToJson,
@@ -44,7 +44,7 @@ const service = {
   calls: [{ service: 'db', timeoutMs: '/prod/api/timeout_ms', retries: 1, milliCalls: 1000 }],
 }
 const errors = { id: 'prom-a', kind: 'prometheus', query: 'sum(rate(errors[1m]))' }
-const signal = {
+const metric = {
   name: 'error-rate',
   unit: '1/s',
   direction: 'up',
@@ -91,18 +91,18 @@ await t.test('each path decodes its own document', (t) => {
     ],
     [put('/sys/services/api', { ...service, calls: [1, 2].map(() => service.calls[0]) }), /twice/],
     [{ action: 'delete', path: '/sys/services/api' }, 'service'],
-    [put('/sys/signals/error-rate', signal), 'signal'],
-    [put('/sys/signals/latency', signal), /name must agree with the path/],
-    [put('/sys/signals/error-rate', { ...signal, critical: true }), /critical must be one of/],
-    [put('/sys/signals/error-rate', { ...signal, interval: '2h' }), /interval must be from 1s/],
-    [put('/sys/signals/error-rate', { ...signal, direction: 'either' }), /needs a direction/],
+    [put('/sys/signals/error-rate', metric), 'signal'],
+    [put('/sys/signals/latency', metric), /name must agree with the path/],
+    [put('/sys/signals/error-rate', { ...metric, critical: true }), /critical must be one of/],
+    [put('/sys/signals/error-rate', { ...metric, interval: '2h' }), /interval must be from 1s/],
+    [put('/sys/signals/error-rate', { ...metric, direction: 'either' }), /needs a direction/],
     [
-      put('/sys/signals/error-rate', { ...signal, threshold: { milli: 1, of: 3, samples: 2 } }),
+      put('/sys/signals/error-rate', { ...metric, threshold: { milli: 1, of: 3, samples: 2 } }),
       /threshold.of must be at most samples/,
     ],
-    [put('/sys/signals/error-rate', { ...signal, sources: [] }), /sources must hold at least 1/],
+    [put('/sys/signals/error-rate', { ...metric, sources: [] }), /sources must hold at least 1/],
     [
-      put('/sys/signals/error-rate', { ...signal, sources: [errors, errors] }),
+      put('/sys/signals/error-rate', { ...metric, sources: [errors, errors] }),
       /names prom-a twice/,
     ],
     [{ action: 'delete', path: '/sys/signals/error-rate' }, 'signal'],
@@ -168,7 +168,7 @@ function evaluate(...documents: readonly GovernedDocument[]): string {
 const person = (one: Person): GovernedDocument => ({ kind: 'person', name: one.id, value: one })
 
 await t.test('signals: whoever may post is a known service', (t) => {
-  const document = signal as unknown as Signal
+  const document = metric as unknown as Metric
   const watched: GovernedDocument = { kind: 'signal', name: document.name, value: document }
   t.match(evaluate(watched), /source gateway: prober is not a known service/)
   t.match(evaluate(watched, person(human('prober'))), /prober is not a known service/)
@@ -333,7 +333,7 @@ await t.test('each limit of a document: what is at it passes, what is above it d
       limits.signalSourcesMax,
       (size) =>
         put('/sys/signals/error-rate', {
-          ...signal,
+          ...metric,
           sources: names(size).map((id) => ({ ...errors, id })),
         }),
       /sources must hold at most/,
@@ -343,7 +343,7 @@ await t.test('each limit of a document: what is at it passes, what is above it d
       limits.signalQueryBytesMax,
       (size) =>
         put('/sys/signals/error-rate', {
-          ...signal,
+          ...metric,
           sources: [{ ...errors, query: 'q'.repeat(size) }],
         }),
       /query must be at most/,
@@ -351,7 +351,7 @@ await t.test('each limit of a document: what is at it passes, what is above it d
     [
       'unit of a signal',
       limits.signalUnitBytesMax,
-      (size) => put('/sys/signals/error-rate', { ...signal, unit: 'u'.repeat(size) }),
+      (size) => put('/sys/signals/error-rate', { ...metric, unit: 'u'.repeat(size) }),
       /unit must be at most/,
     ],
     [
@@ -359,7 +359,7 @@ await t.test('each limit of a document: what is at it passes, what is above it d
       limits.signalMilliMax,
       (size) =>
         put('/sys/signals/error-rate', {
-          ...signal,
+          ...metric,
           threshold: { milli: size, of: 1, samples: 1 },
         }),
       /milli must be an integer/,
@@ -369,7 +369,7 @@ await t.test('each limit of a document: what is at it passes, what is above it d
       limits.signalSamplesMax,
       (size) =>
         put('/sys/signals/error-rate', {
-          ...signal,
+          ...metric,
           threshold: { milli: 1, of: 1, samples: size },
         }),
       /samples must be an integer/,

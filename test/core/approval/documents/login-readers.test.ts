@@ -3,7 +3,7 @@ import t from 'tap'
 import {
   findWidenings,
   registerAfter,
-  type Register,
+  type AccessRegister,
 } from '../../../../src/core/approval/access.js'
 import type { WeakeningContext } from '../../../../src/core/approval/documents/document-kind.js'
 import { readersRow } from '../../../../src/core/approval/documents/readers.js'
@@ -126,7 +126,7 @@ function effectOf([, before, after]: Edit) {
     ...restriction,
     ...(one && { login: one }),
   })
-  const register: Register = {
+  const register: AccessRegister = {
     person: () => undefined,
     key: () => undefined,
     group: () => undefined,

@@ -30,7 +30,7 @@ import {
   checkProofLines,
   isWithoutReceipt,
   proofLines,
-  type EvidenceSource,
+  type ProofSource,
 } from '../../../../src/tasks/evidence/index.js'
 import { checkpointIn, replayLog, type LogSource } from '../../../../src/tasks/verify-log/index.js'
 import { exampleCosigner, utf8 } from '../../../support/example-log.js'
@@ -51,7 +51,7 @@ const firstNodesOf = ({ genesis, restores }: WritersHarness): readonly GenesisNo
   restores.length === 0 ? genesis.nodes : nodesOf(restores.length)
 
 /** The log up to its certified checkpoint. */
-function logOf(harness: WritersHarness): LogSource & Pick<EvidenceSource, 'bundle'> {
+function logOf(harness: WritersHarness): LogSource & Pick<ProofSource, 'bundle'> {
   const { machine, leaves } = harness
   const signed = checkpointIn(utf8(factsOf(machine).certified?.note ?? ''), 'the log')
   const entries = leaves.slice(0, Number(signed.checkpoint.size)).map(({ bytes }) => bytes)
@@ -76,7 +76,7 @@ function logOf(harness: WritersHarness): LogSource & Pick<EvidenceSource, 'bundl
 /** Exports the evidence since that time, and verifies it from genesis and from a policy of the first nodes. */
 async function verifyEvidence(harness: WritersHarness, since: number): Promise<void> {
   const log = logOf(harness)
-  const source: EvidenceSource = {
+  const source: ProofSource = {
     ...log,
     genesis: asJson(harness.genesis),
     hashes: (index) => log.hashes(BigInt(index)),

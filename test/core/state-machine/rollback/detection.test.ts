@@ -6,7 +6,7 @@ import { AuditHarness } from '../../../support/state-machine/audit-harness.js'
 import {
   detectors,
   quorum,
-  signalOf,
+  metricOf,
   watched,
 } from '../../../support/state-machine/watched-changes.js'
 import {
@@ -58,8 +58,8 @@ await t.test('two nodes that agree take a change back, one does not', async (t) 
 })
 
 await t.test('their words age, and must be about the same signal', async (t) => {
-  const twoSignals = { ...watched, bake: { for: '15m', watch: ['errors', 'latency'] } }
-  const harness = harnessOf({ prod: twoSignals })
+  const twoMetrics = { ...watched, bake: { for: '15m', watch: ['errors', 'latency'] } }
+  const harness = harnessOf({ prod: twoMetrics })
   const changeId = bad(harness)
   harness.detect('detector-1', changeId)
   t.equal(outcome(harness.detect('detector-2', changeId, { trigger: 'latency' })), 'ACTIVE')
@@ -94,7 +94,7 @@ await t.test('a change in stages waits for the level that goes by them', (t) => 
 
 await t.test('where a signal has several sources, one of them is not enough', async (t) => {
   const harness = harnessOf()
-  const set = { '/sys/signals/errors': signalOf(['east', 'west']) }
+  const set = { '/sys/signals/errors': metricOf(['east', 'west']) }
   harness.carry({ by: 'alice', kind: 'policy', set }, quorum)
   const changeId = bad(harness)
   harness.detect('detector-1', changeId, { sources: ['east'] })

@@ -1,6 +1,6 @@
-/** A stage that cures failing units passes without the rest of its time. */
+/** A stage that cures failing replicas passes without the rest of its time. */
 import t from 'tap'
-import { unitReportsTrigger } from '../../../../src/core/approval/index.js'
+import { replicaReportsTrigger } from '../../../../src/core/approval/index.js'
 import { curedText } from '../../../../src/domain/rollouts/words/index.js'
 import type { JsonObject } from '../../../../src/core/signing/index.js'
 import { minute, outcome, second } from '../../../support/state-machine/harness.js'
@@ -68,7 +68,7 @@ await t.test('blame and a freeze hold a stage that has cured', async (t) => {
       until: harness.now + minute,
       reason: 'Sale',
     }
-    if (hold === 'blame') harness.detect('detector-3', changeId, { trigger: unitReportsTrigger })
+    if (hold === 'blame') harness.detect('detector-3', changeId, { trigger: replicaReportsTrigger })
     else approved(harness, { set: { '/sys/freezes/sale': freeze } })
     t.notOk(mayPassEarly())
     for (const node of [1, 2]) say(node, cured)

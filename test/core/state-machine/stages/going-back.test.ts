@@ -1,6 +1,6 @@
 /** What may skip required stages by going back, and what a rotation gives up. */
 import t from 'tap'
-import { abortOnlyPlan, unitReportsTrigger } from '../../../../src/core/approval/index.js'
+import { abortOnlyPlan, replicaReportsTrigger } from '../../../../src/core/approval/index.js'
 import { AuditHarness } from '../../../support/state-machine/audit-harness.js'
 import { emergency } from '../../../support/state-machine/emergencies.js'
 import {
@@ -97,7 +97,9 @@ await t.test('detectors can undo a rotation until its last stage begins', async 
     return id
   }
   const blame = (id: string) =>
-    [1, 2].map((n) => outcome(harness.detect(`detector-${n}`, id, { trigger: unitReportsTrigger })))
+    [1, 2].map((n) =>
+      outcome(harness.detect(`detector-${n}`, id, { trigger: replicaReportsTrigger })),
+    )
   const aborted = rotate()
   blame(aborted)
   t.equal(harness.change(aborted).state, 'ROLLED_BACK')

@@ -16,7 +16,7 @@ import {
   approvers,
   stagedHarness,
   startRollout,
-  units,
+  replicas,
 } from '../../../support/state-machine/staged-changes.js'
 import { detectors } from '../../../support/state-machine/watched-changes.js'
 
@@ -27,9 +27,9 @@ function begun(level = 16, set?: Parameters<typeof startRollout>[1]) {
   return { harness, rollout }
 }
 
-/** Returns the different values that the units have. */
+/** Returns the different values that the replicas have. */
 function inFleet({ machine }: StateMachineHarness, path = '/prod/a'): ReadonlySet<unknown> {
-  const contents = units.map((unit) => machine.reads.get(path, unit)?.content)
+  const contents = replicas.map((replica) => machine.reads.get(path, replica)?.content)
   return new Set(contents.map((content) => (content?.kind === 'value' ? content.value : null)))
 }
 

@@ -1,14 +1,14 @@
-/** No person can work out beforehand which units a stage will reach. */
+/** No person can work out beforehand which replicas a stage will reach. */
 import t from 'tap'
 import { featureLevelPath, type Stage } from '../../../../src/core/approval/index.js'
 import { isReached } from '../../../../src/core/approval/delivery.js'
 import { deliveryIn } from '../../../../src/core/audit/receipt/index.js'
 import { withDelivery } from '../../../../src/daemons/edge/rollouts.js'
-import { View } from '../../../../src/daemons/edge/view.js'
+import { EdgeView } from '../../../../src/daemons/edge/view.js'
 import { minute, type ProposeFields } from '../../../support/state-machine/harness.js'
 import { quorum, ReceiptHarness } from '../../../support/state-machine/receipt-harness.js'
 import { approvedBy } from '../../../support/state-machine/replacements.js'
-import { units } from '../../../support/state-machine/staged-changes.js'
+import { replicas } from '../../../support/state-machine/staged-changes.js'
 
 const path = '/prod/a'
 const stages: readonly Stage[] = [30, 60, 100].map((share) => ({ share, bake: '5m' }))
@@ -21,13 +21,13 @@ function harnessAt(level: number): ReceiptHarness {
   return harness
 }
 
-const reachedIn = (reads: Pick<View, 'get'>): readonly string[] =>
-  units.filter((one) => reads.get(path, one) !== undefined).map(({ unit }) => unit)
+const reachedIn = (reads: Pick<EdgeView, 'get'>): readonly string[] =>
+  replicas.filter((one) => reads.get(path, one) !== undefined).map(({ unit }) => unit)
 
 const reachedById = (changeId: string, stage: number): readonly string[] =>
-  units.filter((one) => isReached(stages, stage, changeId, one)).map(({ unit }) => unit)
+  replicas.filter((one) => isReached(stages, stage, changeId, one)).map(({ unit }) => unit)
 
-/** Returns the units of the first stage. The clock of the second node does not move log time, but it is signed. */
+/** Returns the replicas of the first stage. The clock of the second node does not move log time, but it is signed. */
 function firstStage({
   fields = {},
   approvers = quorum,
@@ -93,7 +93,7 @@ await t.test(
     harness.tick(5 * minute)
     harness.certify()
     const proven = deliveryIn(await harness.receipt(changeId), changeId)
-    const [edge, upgraded] = [new View([]), new View([])]
+    const [edge, upgraded] = [new EdgeView([]), new EdgeView([])]
     for (const batch of harness.machine.writtenSince(0, '/prod/', 'every-stage')) {
       edge.apply(withDelivery(batch, proven))
       const isOld = upgraded.latest === null

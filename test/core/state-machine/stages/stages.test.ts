@@ -8,7 +8,7 @@ import {
   inEurope,
   plan,
   stagedHarness,
-  units,
+  replicas,
 } from '../../../support/state-machine/staged-changes.js'
 import { emergency } from '../../../support/state-machine/emergencies.js'
 import {
@@ -24,8 +24,8 @@ const valueFor = (harness: StateMachineHarness, reader: Reader | undefined, path
 }
 
 function firstAndLast(changeId: string): readonly [Reader, Reader] {
-  const first = units.find((unit) => isReached(plan, 0, changeId, unit))
-  const last = units.find((unit) => !isReached(plan, 0, changeId, unit))
+  const first = replicas.find((replica) => isReached(plan, 0, changeId, replica))
+  const last = replicas.find((replica) => !isReached(plan, 0, changeId, replica))
   if (first === undefined || last === undefined) throw new Error('Too few units.')
   return [first, last]
 }

@@ -1,10 +1,10 @@
 // @integration
-/** Stages that wait for reports of units: what a majority of the nodes decides, and what one cannot. */
+/** Stages that wait for reports of replicas: what a majority of the nodes decides, and what one cannot. */
 import t from 'tap'
 import {
   limits,
   rolloutPosition,
-  unitReportsTrigger,
+  replicaReportsTrigger,
   type Reader,
   type Rule,
 } from '../../../../src/core/approval/index.js'
@@ -34,7 +34,7 @@ import {
   withDetectors,
 } from '../../../support/state-machine/tallies.js'
 
-const units = Array.from({ length: 20 }, (_, n) => `shop-${n}`)
+const replicas = Array.from({ length: 20 }, (_, n) => `shop-${n}`)
 
 function started(rule: Partial<Rule> = {}) {
   const harness = new ReceiptHarness(withDetectors({ ...reported, ...rule }), 13)
@@ -45,7 +45,7 @@ function started(rule: Partial<Rule> = {}) {
     harness,
     changeId,
     say: (node: number, fields?: JsonObject) => tally(harness, node, changeId, fields),
-    having: () => units.filter((unit) => harness.machine.reads.get('/prod/a', { unit })),
+    having: () => replicas.filter((unit) => harness.machine.reads.get('/prod/a', { unit })),
     stage: () => harness.change(changeId).rollout?.stage,
   }
 }
@@ -61,8 +61,9 @@ await t.test('a share reaches only the units that a majority selects', async (t)
   say(2, selecting(['shop-1']))
   t.same(having(), ['shop-1'])
   say(1, selecting([], 100_000))
-  const below = (unit: string) => unit === 'shop-1' || rolloutPosition(changeId, unit) < 100_000
-  t.same(having(), units.filter(below), 'a selection only grows')
+  const below = (replica: string) =>
+    replica === 'shop-1' || rolloutPosition(changeId, replica) < 100_000
+  t.same(having(), replicas.filter(below), 'a selection only grows')
   t.match(harness.change(changeId).rollout, {
     selections: [{ cutPpm: 0 }, { cutPpm: 100_000, units: ['shop-1'] }],
     tallies: { length: 3 },
@@ -77,7 +78,7 @@ await t.test('one node cannot use up the selections, and names are bounded', asy
   t.equal(outcome(say(3, selecting([], 99))), 'QUOTA_EXCEEDED')
   say(2, selecting([], 100_000))
   t.equal(latest()?.cutPpm, 100_000)
-  for (const node of [1, 2]) say(node, selecting(units.toSorted()))
+  for (const node of [1, 2]) say(node, selecting(replicas.toSorted()))
   t.equal(latest()?.units.length, limits.unitsAddedMax)
 })
 
@@ -88,7 +89,7 @@ await t.test(
     const { machine } = harness
     /** Returns how many of 20 tallies the leader lets into the log. */
     const flood = (node: number, fieldsOf: (n: number) => JsonObject): number =>
-      units.filter((_unit, n) => {
+      replicas.filter((_replica, n) => {
         const command = tallyCommand(harness, node, changeId, { ...fieldsOf(n), since: n })
         if (machine.check(command, verifyStrict).kind !== 'append') return false
         harness.apply(command)
@@ -118,7 +119,7 @@ await t.test(
       'passes',
     )
     for (const by of ['detector-1', 'detector-2']) {
-      harness.detect(by, changeId, { trigger: unitReportsTrigger })
+      harness.detect(by, changeId, { trigger: replicaReportsTrigger })
     }
     t.equal(
       flood(3, () => ({ verdict: 'recovered' })),
@@ -155,7 +156,7 @@ await t.test('a selection waits like a next stage, and says why', async (t) => {
 
   const blamed = started()
   blamed.harness.tick(10 * minute)
-  blamed.harness.detect('detector-3', blamed.changeId, { trigger: unitReportsTrigger })
+  blamed.harness.detect('detector-3', blamed.changeId, { trigger: replicaReportsTrigger })
   check(blamed, 'HELD', blamed.harness.now + minute + 1)
 
   const frozen = started()
@@ -297,9 +298,9 @@ await t.test('each reader gets it once: live, after a restart, and with proof', 
   const { harness, changeId, say } = started()
   const applied = [1, 2].map((node) => say(node, selecting(['shop-1'])))
   applied.push(...[1, 2].map((node) => say(node, selecting(['shop-2']))))
-  for (const unit of ['shop-3', 'shop-4']) {
+  for (const replica of ['shop-3', 'shop-4']) {
     harness.tick(5 * minute)
-    for (const node of [1, 2]) say(node, { selection: { cutPpm: 0, units: [unit] } })
+    for (const node of [1, 2]) say(node, { selection: { cutPpm: 0, units: [replica] } })
     applied.push(harness.tick(second))
   }
   harness.certify()
@@ -309,7 +310,7 @@ await t.test('each reader gets it once: live, after a restart, and with proof', 
   const proofs = new Proofs({ genesis: encodeCanonical(json(genesis)) })
   const receipt = await harness.receiptBytes(changeId)
   const readers: (Reader | undefined)[] = [
-    ...units.slice(1, 4).map((unit) => ({ unit })),
+    ...replicas.slice(1, 4).map((unit) => ({ unit })),
     undefined,
   ]
   t.equal(live.length, readers.length)
@@ -339,7 +340,7 @@ await t.test('failed units roll it back, and the incident lasts until they recov
   // Log time stands still while the detectors' clocks go on.
   const from = harness.now + second
   for (const by of ['detector-1', 'detector-2']) {
-    harness.detect(by, changeId, { trigger: unitReportsTrigger, from, to: from + 2000 })
+    harness.detect(by, changeId, { trigger: replicaReportsTrigger, from, to: from + 2000 })
   }
   t.same(having(), [])
   const incident = () => harness.machine.reads.incident(changeId)

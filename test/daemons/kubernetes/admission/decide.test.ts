@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { decide, imageFieldsOf } from '../../../../src/daemons/kubernetes/admission/decide.js'
 import type {
-  Approval,
+  KnownApproval,
   AdmissionState,
   PolicyState,
 } from '../../../../src/daemons/kubernetes/admission/state.js'
@@ -27,7 +27,7 @@ function knowing(fields: object = {}, more: Partial<AdmissionState> = {}): Admis
     ageMs: 0,
     isCutOff: false,
     state: { kind: 'active', policy: policy!, faults },
-    approvalOf({ target, digest }): Approval {
+    approvalOf({ target, digest }): KnownApproval {
       if (target === 'prod/shop' && digest === digestOf(1))
         return { kind: 'approved', changeId: 'c1' }
       return digest === digestOf(3)

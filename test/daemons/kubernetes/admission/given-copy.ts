@@ -2,7 +2,7 @@
 import { readPolicy } from '../../../../src/daemons/kubernetes/admission/policy.js'
 import type {
   AdmissionState,
-  Approval,
+  KnownApproval,
 } from '../../../../src/daemons/kubernetes/admission/state.js'
 import { json } from '../../../support/state-machine/harness.js'
 import { digestOf } from './objects.js'
@@ -23,7 +23,7 @@ export function copyWith(
     isCutOff: false,
     state: { kind: 'active', policy: policy!, faults },
     releasesOf: () => ({ current: null, earlier: [] }),
-    approvalOf({ target, digest }): Approval {
+    approvalOf({ target, digest }): KnownApproval {
       const entries = Object.entries(held[target] ?? {})
       const kind = entries.find(([n]) => digestOf(Number(n)) === digest)?.[1] ?? 'absent'
       if (kind === 'approved') return { kind, changeId: `change of ${target}` }

@@ -5,7 +5,10 @@ import { createServer, type IncomingMessage } from 'node:http'
 import { connect, type AddressInfo, type Socket } from 'node:net'
 import { PassThrough } from 'node:stream'
 import t from 'tap'
-import { FairShare, type Claim } from '../../../../src/daemons/kubernetes/admission/fair-share.js'
+import {
+  FairShare,
+  type ShareClaim,
+} from '../../../../src/daemons/kubernetes/admission/fair-share.js'
 import {
   limitConnections,
   readBody,
@@ -14,7 +17,10 @@ import { admissionLimits } from '../../../../src/daemons/kubernetes/admission/li
 
 await t.test('the address that holds the most loses its oldest claim', (t) => {
   const lost: string[] = []
-  const claim = (name: string): Claim => ({ address: name[0]!, evicted: () => lost.push(name) })
+  const claim = (name: string): ShareClaim => ({
+    address: name[0]!,
+    evicted: () => lost.push(name),
+  })
   const [a1, b1, b2, b3] = [claim('a1'), claim('b1'), claim('b2'), claim('b3')]
   const share = new FairShare(10)
   share.add(a1, 4)

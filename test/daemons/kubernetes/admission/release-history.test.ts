@@ -3,11 +3,11 @@ import t from 'tap'
 import { releasePath } from '../../../../src/domain/kubernetes/index.js'
 import { admissionLimits } from '../../../../src/daemons/kubernetes/admission/limits.js'
 import { ReleaseHistory } from '../../../../src/daemons/kubernetes/admission/release-history.js'
-import { View } from '../../../../src/daemons/edge/view.js'
+import { EdgeView } from '../../../../src/daemons/edge/view.js'
 import type { WrittenPath } from '../../../../src/core/state-machine/index.js'
 import { releaseOf } from './objects.js'
 
-const view = new View([])
+const view = new EdgeView([])
 const history = new ReleaseHistory()
 
 function write(content: WrittenPath['content']) {

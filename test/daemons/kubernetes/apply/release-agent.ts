@@ -1,7 +1,7 @@
 /** Runs `countersign agent` with a plan for a release, against a cluster that a test scripts. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { decodeReport, type UnitReport } from '../../../../src/core/approval/index.js'
+import { decodeReport, type ReplicaReport } from '../../../../src/core/approval/index.js'
 import { objectKeyOf, objectNameOf, releasePath } from '../../../../src/domain/kubernetes/index.js'
 import type { CountersignClient, WatchEvent } from '../../../../src/client/api/index.js'
 import type { Json, JsonObject } from '../../../../src/core/signing/index.js'
@@ -43,7 +43,7 @@ export async function releaseAgents(home: string) {
   await run(['init', '--example', '--dir', 'c'], { workingDirectory: home })
   const lone = await loneMachine(path.join(home, 'c'))
   return (folder: string, kubectl: readonly string[], more: object = {}, engine: object = {}) => {
-    const reports: UnitReport[] = []
+    const reports: ReplicaReport[] = []
     let heard = (): void => undefined
     const report: CountersignClient['report'] = (sent) => {
       const decoded = 'envelope' in sent ? decodeReport(sent.envelope) : null
@@ -73,7 +73,7 @@ export async function releaseAgents(home: string) {
       agent,
       /** Applies the value at the next revision. */
       once: (value: Json, wait?: string) => agent(listing(++revision, value), ['--once'], wait),
-      reported: async (isIt: (last: UnitReport) => boolean): Promise<void> => {
+      reported: async (isIt: (last: ReplicaReport) => boolean): Promise<void> => {
         // The agent's heartbeats do not keep a process alive, and a scripted watch has no connection that would.
         const alive = setInterval(() => undefined, 60_000)
         while (!reports.slice(-1).some(isIt))

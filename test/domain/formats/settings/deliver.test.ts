@@ -2,7 +2,7 @@ import t from 'tap'
 import {
   deliver,
   findUndeliverable,
-  type Reading,
+  type DeliveryReading,
   type Secrets,
 } from '../../../../src/domain/formats/settings/deliver.js'
 import type { Json } from '../../../../src/core/signing/index.js'
@@ -12,7 +12,7 @@ const under = (values: Readonly<Record<string, Json>>) =>
   new Map(Object.entries({ ok: 1, ...values }).map(([name, value]) => [from + name, value]))
 
 const faults: readonly (readonly [
-  Reading['as'],
+  DeliveryReading['as'],
   Readonly<Record<string, Json>>,
   blamed: string,
 ])[] = [

@@ -3,7 +3,7 @@ import t from 'tap'
 import { readConfiguration } from '../../../../src/domain/formats/settings/configuration-file.js'
 import {
   isRawMap,
-  Plain,
+  PlainValue,
   type RawValue,
 } from '../../../../src/domain/formats/settings/raw-value.js'
 import { formatOf } from '../../../../src/domain/formats/settings/formats.js'
@@ -16,7 +16,7 @@ function pairsOf(value: RawValue, name = ''): readonly Pair[] {
   if (isRawMap(value)) {
     return [...value].flatMap(([key, item]) => pairsOf(item, name === '' ? key : `${name}.${key}`))
   }
-  if (value instanceof Plain) return [[name, value.text]]
+  if (value instanceof PlainValue) return [[name, value.text]]
   if (typeof value !== 'object') return [[name, String(value)]]
   const items = (value ?? []).flatMap((item) => pairsOf(item))
   return [[name, items.map(([, text]) => text).join(',')]]

@@ -6,7 +6,7 @@ import { readConfiguration } from '../../../../src/domain/formats/settings/confi
 import type { SettingsFormat } from '../../../../src/domain/formats/settings/formats.js'
 import {
   isRawMap,
-  Plain,
+  PlainValue,
   remarksOn,
   valueAt,
   type RawValue,
@@ -18,7 +18,7 @@ const read = (format: SettingsFormat, text: string): unknown =>
 
 /** Shows the order of names, and each bare scalar with its text. */
 function spelled(written: RawValue): string {
-  if (written instanceof Plain) return `<${written.text}>`
+  if (written instanceof PlainValue) return `<${written.text}>`
   if (isRawMap(written)) {
     return `{${[...written].map(([name, item]) => `${name}=${spelled(item)}`).join(' ')}}`
   }

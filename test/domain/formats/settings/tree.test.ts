@@ -3,7 +3,7 @@ import t from 'tap'
 import { isPath, nameOfSegment, segmentsOfName } from '../../../../src/core/approval/index.js'
 import {
   isRawMap,
-  Plain,
+  PlainValue,
   type RawValue,
 } from '../../../../src/domain/formats/settings/raw-value.js'
 import { jsonOf, treeAt, treeOf } from '../../../../src/domain/formats/settings/tree.js'
@@ -11,7 +11,7 @@ import type { Json } from '../../../../src/core/signing/index.js'
 
 /** Shows order, and which scalars are bare. */
 function shown(tree: RawValue | undefined): string {
-  if (tree instanceof Plain) return tree.text
+  if (tree instanceof PlainValue) return tree.text
   if (typeof tree !== 'object' || tree === null) return JSON.stringify(tree)
   if (!isRawMap(tree)) return `[${tree.map(shown).join(', ')}]`
   return `{${[...tree].map(([name, item]) => `${name}: ${shown(item)}`).join(', ')}}`

@@ -1,13 +1,13 @@
 import t from 'tap'
 import type { Incident, Suspect } from '../../../../src/domain/incidents/blame/incident.js'
-import { blame, type Series } from '../../../../src/domain/incidents/index.js'
+import { blame, type BlameSeries } from '../../../../src/domain/incidents/index.js'
 import { kinds, makeIncident } from '../incidents.js'
 
 const minute = 60_000
 const alertAt = 30 * minute
 
 /** The share of calls that fail, each minute: `bad` from the given minute on. */
-const errors = (service: string, from: number, unit?: string, bad = 50): Series => ({
+const errors = (service: string, from: number, unit?: string, bad = 50): BlameSeries => ({
   service,
   signal: 'errors',
   ...(unit === undefined ? {} : { unit }),
@@ -26,7 +26,7 @@ const change = (service: string, at: number, units?: readonly string[]): Suspect
   ],
 })
 
-const shop = (suspects: readonly Suspect[], series: readonly Series[]): Incident => ({
+const shop = (suspects: readonly Suspect[], series: readonly BlameSeries[]): Incident => ({
   alert: { at: alertAt, service: 'shop', signal: 'errors', direction: 'up' },
   suspects,
   calls: [
@@ -67,16 +67,16 @@ await t.test('a change after the symptom began is not the one', async (t) => {
 })
 
 await t.test('nor is one without which units are just as sick', async (t) => {
-  const units = (unhealthyWithout: boolean): readonly Series[] => [
+  const replicas = (unhealthyWithout: boolean): readonly BlameSeries[] => [
     errors('shop', 28),
     errors('shop', 28, 'new'),
     errors('shop', unhealthyWithout ? 28 : never, 'old'),
   ]
   const suspects = [change('shop', 27, ['new'])]
-  t.same(vetoesOf(shop(suspects, units(true)), 'shop'), [
+  t.same(vetoesOf(shop(suspects, replicas(true)), 'shop'), [
     'replicas without it have the same symptom (100 % of them)',
   ])
-  const { culprit, ranking } = blame(shop(suspects, units(false)))
+  const { culprit, ranking } = blame(shop(suspects, replicas(false)))
   t.equal(culprit, 'change-shop')
   t.match(
     ranking[0]?.votes.find(({ kind }) => kind === 'units')?.reason,

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { Alert, Measurement } from '../../../../src/domain/incidents/blame/incident.js'
 import { localise } from '../../../../src/domain/incidents/blame/localise.js'
-import type { Series } from '../../../../src/domain/incidents/index.js'
+import type { BlameSeries } from '../../../../src/domain/incidents/index.js'
 
 const alert: Alert = { at: 49, service: 'shop', signal: 'latency', direction: 'up' }
 const since = 45
@@ -12,7 +12,7 @@ const calls = [
 ]
 
 /** Ten, give or take one; since 45 what is added to it, sample by sample. */
-const latency = (service: string, added: readonly number[], requests = 1): Series => ({
+const latency = (service: string, added: readonly number[], requests = 1): BlameSeries => ({
   service,
   signal: 'latency',
   samples: Array.from({ length: 50 }, (_, at): Measurement => {
@@ -21,7 +21,7 @@ const latency = (service: string, added: readonly number[], requests = 1): Serie
 })
 const slow = [0, 0, 100, 100, 100]
 
-const services = (series: readonly Series[]): readonly string[] =>
+const services = (series: readonly BlameSeries[]): readonly string[] =>
   localise(alert, since, calls, series).map(({ service }) => service)
 
 await t.test('the symptom begins where callees do not explain it', async (t) => {

@@ -10,7 +10,7 @@ import {
   Detector,
   settingsFor,
   type Sample,
-  type Verdict,
+  type DetectorVerdict,
 } from '../../../../src/domain/incidents/index.js'
 import { intervalMs, noise, samplesOf } from '../signals.js'
 
@@ -18,12 +18,12 @@ const eachSample: DetectorSettings = { ...usualSettings, persistence: { of: 1, s
 
 const twoOfThree: DetectorSettings = { ...usualSettings, persistence: { of: 2, samples: 3 } }
 
-function watch(samples: readonly Sample[], settings = usualSettings): readonly Verdict[] {
+function watch(samples: readonly Sample[], settings = usualSettings): readonly DetectorVerdict[] {
   const detector = new Detector(settings)
   return samples.map((sample) => detector.next(sample))
 }
 
-const alertsOf = (verdicts: readonly Verdict[]): readonly number[] =>
+const alertsOf = (verdicts: readonly DetectorVerdict[]): readonly number[] =>
   verdicts.flatMap(({ alert }, at) => (alert ? [at] : []))
 
 /** A busy noon and a quiet night, 288 samples apart. */
@@ -65,7 +65,7 @@ await t.test('one sample alone is enough only where the next one is minutes away
 })
 
 await t.test('a jump within the usual range is told as a shift', async (t) => {
-  // At this time of the day the signal is in the middle of its range.
+  // At this time of the day the metric is in the middle of its range.
   const verdicts = watch(season(4, (value) => value + 10))
   const alert = verdicts.find((verdict) => verdict.alert)
   t.ok(alert !== undefined && alert.at <= (begin + 12) * intervalMs)

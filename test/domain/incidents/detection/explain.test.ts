@@ -4,7 +4,7 @@ import {
   Detector,
   explain,
   sparkline,
-  type Verdict,
+  type DetectorVerdict,
 } from '../../../../src/domain/incidents/index.js'
 import { intervalMs, noise, samplesOf } from '../signals.js'
 
@@ -25,7 +25,7 @@ await t.test('an alert in words and as a picture', async (t) => {
 })
 
 await t.test('every kind of verdict has words', async (t) => {
-  const told = (why: Verdict['why'], suspicious = 1): string =>
+  const told = (why: DetectorVerdict['why'], suspicious = 1): string =>
     explain({ at: 0, alert: true, suspicious, since: 0, why })
   t.equal(told({ kind: 'usual' }), 'as usual')
   t.equal(told({ kind: 'missing' }), 'there is no sample')

@@ -6,7 +6,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { encodeLeaf, type LeafFields } from '../../../../src/core/audit/index.js'
-import type { Difference } from '../../../../src/domain/queries/audit/entry-replay.js'
+import type { ReplayDifference } from '../../../../src/domain/queries/audit/entry-replay.js'
 import { LogReplay } from '../../../../src/domain/queries/audit/log-replay.js'
 import { restoreMachine } from '../../../../src/domain/queries/machine.js'
 import {
@@ -28,7 +28,7 @@ import { casesOf } from '../../../support/property-seed.js'
 
 interface Replayed {
   readonly replay: LogReplay
-  readonly difference: Difference | null
+  readonly difference: ReplayDifference | null
 }
 
 function replayed(

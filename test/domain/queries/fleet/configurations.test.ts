@@ -1,19 +1,19 @@
 // @integration
-/** Units are grouped by the values that they really have. */
+/** Replicas are grouped by the values that they really have. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
-import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
+import type { KnownReplica } from '../../../../src/domain/rollouts/index.js'
 import { FleetScene } from '../../../support/fleet-scene.js'
 import '../../../support/property-seed.js'
 import { hour } from '../../../support/state-machine/harness.js'
 
 const stages = [50, 100].map((share) => ({ share, bake: '1h' }))
 
-/** Replays the watch of a unit up to its revision. */
-function valuesOf({ harness }: FleetScene, unit: KnownUnit, upTo = unit.revision): string {
+/** Replays the watch of a replica up to its revision. */
+function valuesOf({ harness }: FleetScene, replica: KnownReplica, upTo = replica.revision): string {
   const values = new Map<string, unknown>()
-  for (const { revision, written } of harness.machine.writtenSince(1, '/prod/shop/', unit)) {
+  for (const { revision, written } of harness.machine.writtenSince(1, '/prod/shop/', replica)) {
     if (revision > upTo) break
     for (const { path, content } of written) {
       if (content.kind === 'deleted') values.delete(path)
@@ -48,14 +48,14 @@ await t.test('property: the groups are those that the watches of the units lead 
           last = changeId
         }
         for (const name of 'xyz') scene.start(`${name}${at}`)
-        const shown = new Map(scene.service().units.map((unit) => [unit.unit, unit]))
+        const shown = new Map(scene.service().units.map((replica) => [replica.unit, replica]))
         const counts = new Map<string, number>()
-        for (const unit of scene.units) {
-          const values = valuesOf(scene, unit)
+        for (const replica of scene.units) {
+          const values = valuesOf(scene, replica)
           counts.set(values, (counts.get(values) ?? 0) + 1)
-          const isBehind = values !== valuesOf(scene, unit, Infinity)
-          assert.equal(shown.get(unit.unit)?.state, isBehind ? 'behind' : 'healthy')
-          const { lacks, runs } = shown.get(unit.unit) ?? {}
+          const isBehind = values !== valuesOf(scene, replica, Infinity)
+          assert.equal(shown.get(replica.unit)?.state, isBehind ? 'behind' : 'healthy')
+          const { lacks, runs } = shown.get(replica.unit) ?? {}
           assert.equal(lacks === undefined, runs?.isLatest)
         }
         const groups = scene.cell().running.map(({ units }) => units)

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { linkedId } from '../../../../src/core/approval/linked-change.js'
 import { artifactOf } from '../../../../src/core/approval/index.js'
-import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
+import type { KnownReplica } from '../../../../src/domain/rollouts/index.js'
 import { cellFacts, runningByTarget } from '../../../../src/domain/services/index.js'
 import { groupWaiting } from '../../../../src/domain/promotions/index.js'
 import { plainText } from '../../../../src/domain/wording/index.js'
@@ -57,7 +57,7 @@ class Shop extends FleetScene {
   }
 
   /** Adds a replica that says it runs this. */
-  run(artifact: string, more: Partial<KnownUnit> = {}): void {
+  run(artifact: string, more: Partial<KnownReplica> = {}): void {
     this.start(`shop-${this.units.length}`, { artifact: artifactOf(artifact), ...more })
   }
 

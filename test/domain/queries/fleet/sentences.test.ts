@@ -1,7 +1,7 @@
 // @integration
 /** What the view of services says about replicas, switches and shared prefixes. */
 import t from 'tap'
-import { cellFacts, unitValuesPhrase } from '../../../../src/domain/services/index.js'
+import { cellFacts, replicaValuesPhrase } from '../../../../src/domain/services/index.js'
 import { plainText } from '../../../../src/domain/wording/index.js'
 import { publicReads } from '../../../../src/server/api/access/index.js'
 import { servicesMethods } from '../../../../src/wire/index.js'
@@ -11,7 +11,7 @@ import { routineHarness } from '../../../support/state-machine/routine-scene.js'
 import { TrialScene } from '../../../support/state-machine/trial-stories.js'
 
 const replicasOf = (scene: FleetScene): readonly string[] =>
-  scene.service().units.map((one) => `${one.unit} ${plainText(unitValuesPhrase(one))}`)
+  scene.service().units.map((one) => `${one.unit} ${plainText(replicaValuesPhrase(one))}`)
 
 await t.test('each change that a replica lacks is counted by its title', (t) => {
   const scene = new FleetScene()

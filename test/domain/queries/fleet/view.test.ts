@@ -1,9 +1,9 @@
 // @integration
 /** The rows and cells of the view of services, and who sees what of them. */
 import t from 'tap'
-import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
+import type { KnownReplica } from '../../../../src/domain/rollouts/index.js'
 import { Environments } from '../../../../src/domain/environments/index.js'
-import { cellItemsMax, serviceUnitsMax } from '../../../../src/domain/queries/fleet/limits.js'
+import { cellItemsMax, serviceReplicasMax } from '../../../../src/domain/queries/fleet/limits.js'
 import { publicReads } from '../../../../src/server/api/access/index.js'
 import { servicesMethods } from '../../../../src/wire/index.js'
 import { FleetScene } from '../../../support/fleet-scene.js'
@@ -91,9 +91,9 @@ await t.test('a suspended service says so, and a removed one is gone with its un
 await t.test('only units that report make a service healthy', (t) => {
   const scene = new FleetScene()
   scene.describe('shop', '/prod/shop/**')
-  const healthWith = (...units: Partial<KnownUnit>[]): string => {
+  const healthWith = (...replicas: Partial<KnownReplica>[]): string => {
     scene.units = []
-    for (const [at, unit] of units.entries()) scene.start(`u${at}`, unit)
+    for (const [at, replica] of replicas.entries()) scene.start(`u${at}`, replica)
     return scene.cell().health
   }
   const silent = { problem: { kind: 'silent', revision: 1, since: 1 } } as const
@@ -115,17 +115,17 @@ await t.test('an idle staging does not speak for the service, but an idle produc
   scene.describe('shop', '/staging/shop/**', '/prod/shop/**')
   const failing = { problem: { kind: 'failing', revision: 1, since: 1 } } as const
   const staging = { reads: ['/staging/shop/'] }
-  const rows: readonly (readonly [readonly Partial<KnownUnit>[], string])[] = [
+  const rows: readonly (readonly [readonly Partial<KnownReplica>[], string])[] = [
     [[], 'no-units'],
     [[{}], 'healthy'],
     [[failing], 'failing'],
     [[staging], 'no-units'],
     [[{}, { ...staging, ...failing }], 'failing'],
   ]
-  for (const [units, health] of rows) {
+  for (const [replicas, health] of rows) {
     scene.units = []
-    for (const [at, unit] of units.entries()) scene.start(`u${at}`, unit)
-    t.equal(scene.service().health, health, JSON.stringify(units))
+    for (const [at, replica] of replicas.entries()) scene.start(`u${at}`, replica)
+    t.equal(scene.service().health, health, JSON.stringify(replicas))
   }
   t.end()
 })
@@ -237,12 +237,12 @@ await t.test('restricted values leave no trace, even after a reader of them has 
 await t.test('long lists are cut with trouble first, and the rest is counted', (t) => {
   const scene = new FleetScene()
   for (let n = 0; n <= cellItemsMax; n++) scene.propose({ [`shop/k${n}`]: 1 })
-  for (let n = 0; n < serviceUnitsMax; n++) scene.start(`u${n}`)
+  for (let n = 0; n < serviceReplicasMax; n++) scene.start(`u${n}`)
   scene.start('z', { problem: { kind: 'died', revision: 1, since: 1 } })
   const { units, unitsTotal } = scene.service()
   t.strictSame(
     [units[0]?.unit, units.length, unitsTotal],
-    ['z', serviceUnitsMax, serviceUnitsMax + 1],
+    ['z', serviceReplicasMax, serviceReplicasMax + 1],
   )
   t.equal(scene.service('shop', 'u99').unitsTotal, 1)
   for (let n = 0; n < 6000; n++) scene.start('u', { reads: [`/prod/${'a'.repeat(100)}${n}/`] })

@@ -1,4 +1,4 @@
-/** The subject of an analysis names only the signals and checks that would really guard the change. */
+/** The subject of an analysis names only the metrics and checks that would really guard the change. */
 import t from 'tap'
 import type { Rule } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
@@ -11,20 +11,20 @@ import {
 } from '../../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../../support/state-machine/receipt-harness.js'
 import { reported, stages, withDetectors } from '../../../support/state-machine/tallies.js'
-import { quorum, signalOf, watchedHarness } from '../../../support/state-machine/watched-changes.js'
+import { quorum, metricOf, watchedHarness } from '../../../support/state-machine/watched-changes.js'
 
 const fields = { by: 'alice', set: { '/prod/a': json(2) } }
 
 await t.test('a signal counts if it is defined and the change can be rolled back', (t) => {
   const harness = watchedHarness()
-  const signalsOf = (more: Partial<ProposeFields> = {}) =>
+  const metricsOf = (more: Partial<ProposeFields> = {}) =>
     atOnce(harness.machine.reads.proposedSubject(harness.proposeCommand({ ...fields, ...more })))
       ?.signals
-  t.same(signalsOf(), [], 'the rule watches a metric that nobody has defined')
-  const set = { '/sys/signals/errors': signalOf(['east']) }
+  t.same(metricsOf(), [], 'the rule watches a metric that nobody has defined')
+  const set = { '/sys/signals/errors': metricOf(['east']) }
   harness.carry({ by: 'alice', kind: 'policy', set }, quorum)
-  t.same(signalsOf(), ['errors'])
-  t.same(signalsOf({ rollback: { plan: 'none' } }), [])
+  t.same(metricsOf(), ['errors'])
+  t.same(metricsOf({ rollback: { plan: 'none' } }), [])
   t.end()
 })
 

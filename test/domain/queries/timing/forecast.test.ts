@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
 import { featureLevelMax, type Rule } from '../../../../src/core/approval/index.js'
-import { forecastOf, type Forecast } from '../../../../src/domain/queries/timing/forecast.js'
+import { forecastOf, type TimingForecast } from '../../../../src/domain/queries/timing/forecast.js'
 import { outcomeOf } from '../../../../src/domain/queries/timing/timetable.js'
 import { verifyStrict } from '../../../../src/core/signing/index.js'
 import { deriveConstants } from '../../../../src/core/state-machine/apply-context.js'
@@ -125,7 +125,7 @@ function sceneOf(seed: number): Scene {
 
 /** Replays a scene, because a machine shows its state only to subclasses. */
 class Forecaster extends StateMachine {
-  static of({ harness, changeId }: Scene): Forecast {
+  static of({ harness, changeId }: Scene): TimingForecast {
     const constants = deriveConstants(harness.genesis, harness.clusterId)
     const machine = new Forecaster(constants, genesisState(constants).state)
     for (const [at, command] of harness.log.entries()) {

@@ -2,7 +2,7 @@ import t from 'tap'
 import { analysesWith } from '../../../../src/server/node/analysis/analyses.js'
 import {
   assess,
-  type Edit,
+  type RiskEdit,
   type PastChange,
   type RiskReport,
 } from '../../../../src/domain/risk/index.js'
@@ -21,7 +21,7 @@ import { viewOf } from '../view.js'
 
 type Objects = readonly JsonObject[]
 
-function reportOn(edits: readonly Edit[], history: readonly PastChange[] = []): RiskReport {
+function reportOn(edits: readonly RiskEdit[], history: readonly PastChange[] = []): RiskReport {
   const current = edits.flatMap(({ path, before }) => (before ? [[path, before] as const] : []))
   const change = { changeId: 'a'.repeat(32), title: 'Release', author: 'pipeline', dependsOn: [] }
   const configuration = viewOf(Object.fromEntries(current))
@@ -32,12 +32,16 @@ function reportOn(edits: readonly Edit[], history: readonly PastChange[] = []): 
   )
 }
 
-const release = (before: Objects | undefined, after: Objects, commit = 'b'.repeat(40)): Edit => ({
+const release = (
+  before: Objects | undefined,
+  after: Objects,
+  commit = 'b'.repeat(40),
+): RiskEdit => ({
   path: shopPath,
   before: before && shopRelease(before, 'a'.repeat(40)),
   after: shopRelease(after, commit),
 })
-const approval = (name: string, target?: string): Edit => {
+const approval = (name: string, target?: string): RiskEdit => {
   const [path, after] = approvalOf(name, target)
   return { path, before: undefined, after }
 }
@@ -182,7 +186,7 @@ await t.test('what does not belong to a release is a finding', async (t) => {
 
 await t.test('after a rollback, only the same images or objects count against it', async (t) => {
   const old = [web(), web({ name: 'cart' }), definition(1)]
-  const editsOf = (cart: string, commit: string): Edit[] => {
+  const editsOf = (cart: string, commit: string): RiskEdit[] => {
     const bumped = ['web:1.4.0', cart].map((image) =>
       web({ name: image.replace(/:.*/, ''), container: { image: imageOf(image) } }),
     )

@@ -1,5 +1,10 @@
 import t from 'tap'
-import type { Edit, Outcome, PastChange, Subject } from '../../../../src/domain/risk/index.js'
+import type {
+  RiskEdit,
+  PastOutcome,
+  PastChange,
+  Subject,
+} from '../../../../src/domain/risk/index.js'
 import { checkValues } from '../../../../src/domain/risk/rules.js'
 import type { Json } from '../../../../src/core/signing/index.js'
 
@@ -26,10 +31,10 @@ function change(before: Values, after: Values, history: readonly PastChange[] = 
   }
 }
 
-const editsTo = (after: Values, before: Values = {}): readonly Edit[] =>
+const editsTo = (after: Values, before: Values = {}): readonly RiskEdit[] =>
   Object.entries(after).map(([path, value]) => ({ path, before: before[path], after: value }))
 
-const past = (after: Values, outcome: Outcome = 'quiet', changeId = 'past'): PastChange => ({
+const past = (after: Values, outcome: PastOutcome = 'quiet', changeId = 'past'): PastChange => ({
   changeId,
   author: 'bob',
   activatedAt: 0,

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import '../../../support/property-seed.js'
-import { checkSettings, type Setting } from '../../../../src/domain/risk/index.js'
+import { checkSettings, type RiskSetting } from '../../../../src/domain/risk/index.js'
 import { findingsOf, settingsFrom, type Configuration } from './configurations.js'
 
 await t.test('what is known of a key counts more than its name', async (t) => {
@@ -153,7 +153,7 @@ await t.test('the order of the examples does not matter', async (t) => {
   const examples = fc.array(configuration, { minLength: 1, maxLength: 6 })
   fc.assert(
     fc.property(examples, configuration, (good, written) => {
-      const backwards = (settings: readonly Setting[]) => settings.toReversed()
+      const backwards = (settings: readonly RiskSetting[]) => settings.toReversed()
       const files = good.map(settingsFrom)
       t.same(
         checkSettings(settingsFrom(written), files.map(backwards).reverse()),

@@ -1,9 +1,9 @@
 /** Small configurations for the value checks, written as `name: value`. */
-import { checkSettings, type Setting } from '../../../../src/domain/risk/index.js'
+import { checkSettings, type RiskSetting } from '../../../../src/domain/risk/index.js'
 
 export type Configuration = Readonly<Record<string, string>>
 
-export const settingsFrom = (written: Configuration): readonly Setting[] =>
+export const settingsFrom = (written: Configuration): readonly RiskSetting[] =>
   Object.entries(written).map(([name, text]) => ({ name, text }))
 
 /** Checks a configuration against good ones, and returns the findings as `name rule`. */

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { formByName } from '../../../../src/domain/risk/values/known-values.js'
-import { mismatchOf, type Form } from '../../../../src/domain/risk/values/forms.js'
+import { mismatchOf, type ValueForm } from '../../../../src/domain/risk/values/forms.js'
 
 const named: Readonly<Record<string, readonly string[]>> = {
   port: ['server.port', 'clientPort', 'peerport', 'HTTPPort'],
@@ -55,7 +55,7 @@ await t.test('most names say nothing', async (t) => {
   for (const name of silent) t.equal(formByName(name), undefined, name)
 })
 
-const values: readonly (readonly [Form, fits: readonly string[], not: readonly string[]])[] = [
+const values: readonly (readonly [ValueForm, fits: readonly string[], not: readonly string[]])[] = [
   ['switch', ['true', 'off', '1', ''], ['2', 'maybe']],
   ['count', ['7', '-1', 'unlimited', '${n}'], ['7.5', '7s', 'seven']],
   [

@@ -4,12 +4,12 @@ import { atOnce } from '../../../../src/base/steps.js'
 import {
   Reach,
   Verdicts,
-  type KnownUnit,
+  type KnownReplica,
   type Ruling,
   type ServiceRequests,
 } from '../../../../src/domain/rollouts/index.js'
 import { SeededRandom } from '../../../support/random.js'
-import { shares, unit } from '../fleet.js'
+import { shares, replica } from '../fleet.js'
 
 const reportSeconds = 2
 
@@ -29,7 +29,7 @@ export interface Replica {
   restartedAt: number
   revision: number
   /** What it says instead of the usual, such as another signer. */
-  says?: Partial<KnownUnit>
+  says?: Partial<KnownReplica>
 }
 
 export interface ShopOptions {
@@ -45,7 +45,7 @@ interface Host extends Replica {
   readonly load: number
   readonly phase: number
   readonly counts: { total: number; errors: number; durations: number[] }
-  known: KnownUnit | undefined
+  known: KnownReplica | undefined
 }
 
 interface Change {
@@ -179,7 +179,7 @@ export class SimulatedShop {
       counts.durations[bucket] = (counts.durations[bucket] ?? 0) + requests
     }
     if (this.second % reportSeconds !== host.phase) return
-    host.known = unit(`shop-${host.number}`, {
+    host.known = replica(`shop-${host.number}`, {
       revision: host.revision,
       revisionSince: Math.max(0, 1000 * host.restartedAt),
       heardAt: 1000 * this.second,

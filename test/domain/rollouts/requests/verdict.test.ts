@@ -6,7 +6,7 @@ import {
   Verdicts,
 } from '../../../../src/domain/rollouts/index.js'
 import { countingServicesPerSignerMax } from '../../../../src/domain/rollouts/limits.js'
-import { unit } from '../fleet.js'
+import { replica } from '../fleet.js'
 import { SimulatedShop, type Behaviour, type Replica } from './simulated-shop.js'
 
 const broken: Behaviour = { errorRate: 0.3 }
@@ -207,7 +207,7 @@ await t.test('the nodes follow a limited number of services of one signer', asyn
   const units = Array.from({ length: replicas }, (_, number) => {
     const says = { reads: [`/prod/${number}/`] }
     shop.replica(number).says = says
-    return unit(`shop-${number}`, { ...says, requests: { total: 0, errors: 0 } })
+    return replica(`shop-${number}`, { ...says, requests: { total: 0, errors: 0 } })
   })
   shop.run(30)
   t.strictSame(

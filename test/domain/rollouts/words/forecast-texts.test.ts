@@ -3,11 +3,11 @@ import t from 'tap'
 import { atOnce } from '../../../../src/base/steps.js'
 import {
   forecastFor,
-  type KnownUnit,
+  type KnownReplica,
   type PlannedChange,
 } from '../../../../src/domain/rollouts/index.js'
 import { forecastTexts } from '../../../../src/domain/rollouts/words/index.js'
-import { canary, fleet, ofService, unit } from '../fleet.js'
+import { canary, fleet, ofService, replica } from '../fleet.js'
 
 const counts = { requests: { total: 1, errors: 0 } }
 const staged = (bake = '5m') => [
@@ -16,7 +16,7 @@ const staged = (bake = '5m') => [
 ]
 
 function said(
-  readers: readonly KnownUnit[],
+  readers: readonly KnownReplica[],
   perSecond?: number,
   change: Partial<PlannedChange> = {},
 ): readonly string[] {
@@ -57,7 +57,7 @@ await t.test('it promises no first stage where requests cannot stop the change',
     [4, { stages: labelled }, /a second. The first stage reaches none of its replicas/],
   ]
   for (const [size, change, words] of cases) t.match(said(fleet(size, counts), 10, change), [words])
-  const withCanary = [...fleet(3, counts), unit('first', { ...counts, labels: canary })]
+  const withCanary = [...fleet(3, counts), replica('first', { ...counts, labels: canary })]
   t.match(said(withCanary, 10, { stages: labelled }), [/the first stage would notice/])
 })
 
@@ -67,7 +67,7 @@ await t.test(
     const readers = [
       ...fleet(4, counts),
       ...fleet(4, { ...counts, person: 'cart' }),
-      unit('odd', { readMode: ofService('a\u001b b') }),
+      replica('odd', { readMode: ofService('a\u001b b') }),
     ]
     t.match(said(readers, 10), {
       length: 2,

@@ -15,7 +15,7 @@ import { envelopeOf, keyDocument } from './keys.js'
 import { toStored } from './stored.js'
 
 export const idOf = (change: number): string => change.toString(16).padStart(32, '0')
-export const unit = { unit: 'shop-1', labels: [{ name: 'canary', value: 'yes' }] }
+export const replica = { unit: 'shop-1', labels: [{ name: 'canary', value: 'yes' }] }
 
 const noDigest = '00'.repeat(32)
 const remark = encodeDetached('Because', idOf(0))
@@ -226,7 +226,7 @@ function statementFields(cluster: Cluster, statement: Statement, attach: Attach)
             unwellMs: 0,
           },
         }),
-        ...(verdict === 'select' && { selection: { cutPpm: 0, units: [unit.unit] } }),
+        ...(verdict === 'select' && { selection: { cutPpm: 0, units: [replica.unit] } }),
       }
     case 'detect': {
       const report = { ...content, action, scorePpm: 900_000, evidenceDigest: attach(findings) }

@@ -2,7 +2,7 @@
 import { parse as parseYaml } from 'yaml'
 import { CountersignError } from '../../../../src/base/errors.js'
 import { valueOf } from '../../../../src/client/api/current-entries.js'
-import { Environments } from '../../../../src/daemons/exec/environments.js'
+import { ProgramEnvironments } from '../../../../src/daemons/exec/environments.js'
 import { treeOf, writeSettings } from '../../../../src/domain/formats/index.js'
 import { keyOf, type Readers } from '../model/effect.js'
 import { leavesOf } from '../model/shown.js'
@@ -21,7 +21,7 @@ import { identity, toStored } from './stored.js'
 
 type Values = readonly (readonly [path: string, content: NonNullable<Content>])[]
 
-const environments = new Environments({
+const environments = new ProgramEnvironments({
   prefix: '/',
   command: [],
   inherited: {},

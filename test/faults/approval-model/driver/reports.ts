@@ -1,8 +1,8 @@
-/** Lets the real detector of a node hear the reports of units, and returns what it then asks for. */
+/** Lets the real detector of a node hear the reports of replicas, and returns what it then asks for. */
 import { atOnce, mapInSteps } from '../../../../src/base/steps.js'
-import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
+import type { KnownReplica } from '../../../../src/domain/rollouts/index.js'
 import type { Statement } from '../../../../src/server/node/ports/index.js'
-import { UnitResponder } from '../../../../src/server/node/replicas/unit-responder.js'
+import { ReplicaResponder } from '../../../../src/server/node/replicas/unit-responder.js'
 import { payloadWord } from '../../../../src/core/signing/index.js'
 import { ManualClock, startMs } from '../../../support/manual-clock.js'
 import { minute, signerOf } from '../../../support/state-machine/harness.js'
@@ -10,7 +10,7 @@ import type { Message, Report } from '../history.js'
 import type { Government } from '../model/government.js'
 import { detectors, tops } from '../world.js'
 import { insideOf, type Cluster } from './cluster.js'
-import { idOf, unit } from './commands.js'
+import { idOf, replica } from './commands.js'
 import { clusterId } from './keys.js'
 
 const roundMs = 500
@@ -21,7 +21,7 @@ export function detectionsAfter(
   government: Government,
   report: Report,
 ): readonly Message[] {
-  const sent = respond(cluster, unitsOf(cluster, government, report))
+  const sent = respond(cluster, replicasOf(cluster, government, report))
   return sent
     .filter(({ envelope }) => payloadWord(envelope.type) === 'detect')
     .flatMap(({ envelope }) => {
@@ -40,15 +40,19 @@ export function detectionsAfter(
 }
 
 /** A server takes a service's reports only on its scope. */
-function unitsOf(cluster: Cluster, government: Government, report: Report): readonly KnownUnit[] {
+function replicasOf(
+  cluster: Cluster,
+  government: Government,
+  report: Report,
+): readonly KnownReplica[] {
   const { state } = insideOf(cluster)
   const since = cluster.machine.logTime
   const revision = state.activationOf(state.changes.get(idOf(report.change)))?.index ?? 0
   return [report.by, ...(report.healthy ?? [])].flatMap((person) => {
     const { scope = tops.map((top) => `${top}/**`) } = government.one('people', person) ?? {}
-    return [1, 2].map((number): KnownUnit => ({
+    return [1, 2].map((number): KnownReplica => ({
       unit: `${person}-${number}`,
-      labels: unit.labels,
+      labels: replica.labels,
       signer: person,
       person,
       presence: 'reporting',
@@ -62,11 +66,11 @@ function unitsOf(cluster: Cluster, government: Government, report: Report): read
   })
 }
 
-function respond({ machine }: Cluster, units: readonly KnownUnit[]): readonly Statement[] {
+function respond({ machine }: Cluster, replicas: readonly KnownReplica[]): readonly Statement[] {
   const sent: Statement[] = []
   const clock = new ManualClock()
   clock.skewMs = machine.logTime + minute - startMs
-  const responder = new UnitResponder({
+  const responder = new ReplicaResponder({
     nodeId: 'node-1',
     clusterId,
     key: signerOf('detector-1'),
@@ -77,7 +81,7 @@ function respond({ machine }: Cluster, units: readonly KnownUnit[]): readonly St
     isSignalGood: () => true,
     isInTouch: () => true,
     units: {
-      units: () => mapInSteps(units, (one) => one),
+      units: () => mapInSteps(replicas, (one) => one),
       isComplete: () => true,
       listensSince: () => 0,
     },

@@ -8,22 +8,22 @@ import type {
   WatchRequest,
 } from '../../../../src/server/node/ports/index.js'
 import { Conversations } from '../../../../src/server/node/notifications/events/conversation.js'
-import { noticesIn } from '../../../../src/server/node/notifications/notices.js'
-import { noticeSources } from '../../../../src/server/start/notice-sources.js'
+import { notificationsIn } from '../../../../src/server/node/notifications/notices.js'
+import { notificationSources } from '../../../../src/server/start/notice-sources.js'
 import {
   isActivePerson,
   nodeFor,
-  type NodeReads,
+  type AccessReads,
 } from '../../../../src/server/api/access/read-access.js'
 import { signBody, type JsonObject } from '../../../../src/core/signing/index.js'
 import type { Command } from '../../../../src/core/state-machine/index.js'
 import type { FleetInput } from '../../../../src/domain/queries/index.js'
-import { knownUnit } from '../../../support/adoptions.js'
+import { knownReplica } from '../../../support/adoptions.js'
 import { signerOf } from '../../../support/state-machine/harness.js'
 import type { Login } from '../model/terms.js'
 import { tops } from '../world.js'
 import type { Cluster } from './cluster.js'
-import { idOf, messageCommand, unit } from './commands.js'
+import { idOf, messageCommand, replica } from './commands.js'
 
 /** What the caller can guess. */
 export interface Guesses {
@@ -93,10 +93,10 @@ export function signedBy(name: string, command: Submit): Submit {
   return { ...command, envelope: { ...envelope, signature } }
 }
 
-/** Each top folder has a unit that is up to date, and one that is far behind. */
+/** Each top folder has a replica that is up to date, and one that is far behind. */
 function fleetOf(reads: ConfigReads, { machine, index }: Cluster): FleetInput {
   const units = tops.flatMap((top) =>
-    [index, index >> 1].map((revision) => knownUnit(`u${revision}`, `${top}/`, revision)),
+    [index, index >> 1].map((revision) => knownReplica(`u${revision}`, `${top}/`, revision)),
   )
   const nowMs = machine.logTime
   return { units, isComplete: true, nowMs, standing: atOnce(reads.standingApprovals(nowMs)) }
@@ -110,9 +110,9 @@ type Method = Exclude<
 
 /** The type demands a row for each method. */
 const routes: Readonly<Record<Method | 'notices', Route>> = {
-  get: byPath((reads, path) => [reads.get(path), reads.get(path, unit)]),
+  get: byPath((reads, path) => [reads.get(path), reads.get(path, replica)]),
   history: byPath((reads, path) => reads.history(path, page)),
-  list: byPrefix((reads, prefix) => reads.list(prefix, page, unit)),
+  list: byPrefix((reads, prefix) => reads.list(prefix, page, replica)),
   paths: byPrefix((reads, prefix) => reads.paths(prefix, page)),
   touched: (reads, _, { start }) => reads.touched(start).names,
   change: byChange((reads, id) => reads.change(id, 'mallory', 'all')),
@@ -156,9 +156,9 @@ const routes: Readonly<Record<Method | 'notices', Route>> = {
   // Anybody may be reading a channel. The notifier starts from the whole state.
   notices: (_reads, _guesses, { machine }) =>
     atOnce(
-      noticesIn({
+      notificationsIn({
         reads: machine.reads,
-        sources: noticeSources,
+        sources: notificationSources,
         nowMs: machine.logTime,
         isNew: () => true,
         others: new Set(),
@@ -180,13 +180,13 @@ export function nodeSeenBy(
   caller: string | null,
   receipt?: NodePort['receipt'],
   login?: Login,
-): NodeReads {
+): AccessReads {
   const port = {
     present: machine.reads,
     read: (_: unknown, query: (reads: ConfigReads) => unknown) =>
       Promise.resolve({ value: query(machine.reads), revision: index }),
     watch({ prefix }: WatchRequest, next: (batch: WatchBatch) => void): void {
-      for (const batch of machine.writtenSince(1, prefix, unit)) next(batch)
+      for (const batch of machine.writtenSince(1, prefix, replica)) next(batch)
     },
     receipt,
   }

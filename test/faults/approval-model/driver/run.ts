@@ -19,7 +19,7 @@ import {
   type Sheet,
 } from '../model/terms.js'
 import { Cluster, insideOf } from './cluster.js'
-import { idOf, messageCommand, tickCommand, unit } from './commands.js'
+import { idOf, messageCommand, tickCommand, replica } from './commands.js'
 import { keyDocument } from './keys.js'
 import { realReaders } from './readers.js'
 import { detectionsAfter } from './reports.js'
@@ -135,7 +135,7 @@ export class Run {
     this.model.compare(outcome, {
       first: this.#values('tree'),
       last: this.#values(),
-      unit: this.#values(unit),
+      unit: this.#values(replica),
     })
     await this.#verify(outcome.deeds.map(({ change }) => change))
     return outcome

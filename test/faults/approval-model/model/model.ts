@@ -47,7 +47,7 @@ export class Model {
   readonly ledger: Ledger
   readonly #readers: Readers
   readonly #shown = new Shown()
-  #unit: Contents = {}
+  #replica: Contents = {}
 
   constructor(ledger: Ledger, readers: Readers) {
     this.ledger = ledger
@@ -78,11 +78,11 @@ export class Model {
     this.object(checkEnds(ledger))
   }
 
-  /** Readers have what the checked deeds wrote and nothing else. A named unit moves only with a deed. */
+  /** Readers have what the checked deeds wrote and nothing else. A named replica moves only with a deed. */
   compare({ deeds }: Entry, got: Readonly<Record<'first' | 'last' | 'unit', Contents>>): void {
     const [first, last] = [this.ledger.values('first'), this.ledger.values('last')]
     for (const path of Object.keys({ ...first, ...last, ...got.first, ...got.last, ...got.unit })) {
-      const allowed = deeds.some(({ written }) => path in written) ? [first, last] : [this.#unit]
+      const allowed = deeds.some(({ written }) => path in written) ? [first, last] : [this.#replica]
       const isRight =
         isSame(got.first[path], first[path]) &&
         isSame(got.last[path], last[path]) &&
@@ -90,7 +90,7 @@ export class Model {
       if (!isRight)
         this.object([['value without authority', `a reader has another value at ${path}`]])
     }
-    this.#unit = got.unit
+    this.#replica = got.unit
   }
 
   #record({ message, keyId, sheet }: NonNullable<Entry['accepted']>): void {

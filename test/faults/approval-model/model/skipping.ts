@@ -98,12 +98,12 @@ function areFirstValues(it: Case): boolean {
   })?.scope
   if (scope === undefined) return false
   return government.excuses(
-    mayReachUnits(it) ? 'first values go by the scope' : 'first values skip stages',
+    mayReachReplicas(it) ? 'first values go by the scope' : 'first values skip stages',
   )
 }
 
-/** A unit may be reading any folder that has held a value, and it gets all that is below. */
-function mayReachUnits({ ledger, touches }: Case): boolean {
+/** A replica may be reading any folder that has held a value, and it gets all that is below. */
+function mayReachReplicas({ ledger, touches }: Case): boolean {
   const folders = [...ledger.writes.keys()].map((path) => path.replace(/[^/]+$/, '**'))
   return touches.some(({ path, felt }) => matches(folders, path) || ledger.writes.has(felt))
 }

@@ -182,7 +182,7 @@ export function* checkReporter({ government, change }: Case): Objections {
   if (scope === undefined) return
   const ofOthers = [
     ...government.all('services').flatMap(({ name, reads }) => (name === by ? [] : reads)),
-    // The units of a key without a scope read everything.
+    // The replicas of a key without a scope read everything.
     ...healthy.flatMap((id) => (government.one('people', id)?.status === 'active' ? '/**' : [])),
   ]
   const paths = [...change.writes.keys()]

@@ -6,9 +6,9 @@ import type { Founding } from '../history.js'
 import type { Objections } from '../model/terms.js'
 
 const path = '/prod/shop/timeout'
-const units = Array.from({ length: 100 }, (_, at) => `shop-${at}`)
+const replicas = Array.from({ length: 100 }, (_, at) => `shop-${at}`)
 
-function unitsReached(founding: Founding, change: number, share: number): string {
+function replicasReached(founding: Founding, change: number, share: number): string {
   const genesis = genesisFor(founding)
   if (genesis === null) throw new Error('The rules of the twins cannot found a cluster.')
   const cluster = new Cluster(genesis, false)
@@ -30,11 +30,11 @@ function unitsReached(founding: Founding, change: number, share: number): string
   )
   for (const by of ['bob', 'carol'])
     cluster.apply(messageCommand(cluster, { word: 'approve', by, change }))
-  return units.filter((unit) => cluster.machine.reads.get(path, { unit, labels: [] })).join()
+  return replicas.filter((unit) => cluster.machine.reads.get(path, { unit, labels: [] })).join()
 }
 
 export function* checkOtherId(random: SeededRandom, founding: Founding): Objections {
   const [change, share] = [random.int(1, 1000), random.int(10, 90)]
-  if (unitsReached(founding, change, share) !== unitsReached(founding, change + 1, share))
+  if (replicasReached(founding, change, share) !== replicasReached(founding, change + 1, share))
     yield ['the id picks the units of a stage', `#${change} and #${change + 1} differ at ${share}%`]
 }

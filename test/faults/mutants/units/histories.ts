@@ -1,12 +1,13 @@
 /** Runs in a sandbox. With `PROPERTY PREFIXES SEED ...`, it prints the first seed whose history breaks that property. */
 import { scenarioOf, withSharing } from '../../simulation/units/scenario.js'
-import { simulateUnits } from '../../simulation/units/simulate-units.js'
+import { simulateReplicas } from '../../simulation/units/simulate-units.js'
 
 const [property, prefixes, ...seeds] = process.argv.slice(2)
 
 for (const seed of seeds) {
   const plain = scenarioOf(Number(seed))
-  const { broken } = (await simulateUnits(prefixes === '2' ? withSharing(plain) : plain)).findings
+  const { broken } = (await simulateReplicas(prefixes === '2' ? withSharing(plain) : plain))
+    .findings
   if (![...broken.keys()].some((one) => one === property)) continue
   console.log(seed)
   break

@@ -2,7 +2,7 @@
 import type { Property } from '../../simulation/units/witness.js'
 import type { Mutant } from '../mutant.js'
 
-interface UnitMutant extends Mutant {
+interface ReplicaMutant extends Mutant {
   /** The property that the simulator must find broken. */
   readonly source: Property
   /** The history that is tried first. An outdated one only costs a search. */
@@ -10,7 +10,7 @@ interface UnitMutant extends Mutant {
   readonly isSharing?: true
 }
 
-export const unitMutants: readonly UnitMutant[] = [
+export const replicaMutants: readonly ReplicaMutant[] = [
   {
     name: 'stuck-after-rollback',
     breaks:

@@ -1,10 +1,10 @@
 // @slow
-/** Tests the simulator of units: it must find each planted fault, in a history that passes without it. */
+/** Tests the simulator of replicas: it must find each planted fault, in a history that passes without it. */
 import t from 'tap'
 import { scenarioOf, withSharing } from '../../simulation/units/scenario.js'
-import { simulateUnits } from '../../simulation/units/simulate-units.js'
+import { simulateReplicas } from '../../simulation/units/simulate-units.js'
 import { Sandbox } from '../sandbox.js'
-import { unitMutants } from './index.js'
+import { replicaMutants } from './index.js'
 
 const seeds = Array.from({ length: 2000 }, (_, at) => String(at + 1))
 /** It only ends a mutant that hangs. */
@@ -21,7 +21,7 @@ t.teardown(() => {
   sandbox.close()
 })
 
-for (const mutant of unitMutants) {
+for (const mutant of replicaMutants) {
   await t.test(`the simulator finds ${mutant.name}`, async (t) => {
     sandbox.plant(mutant)
     const args = [mutant.source, mutant.isSharing ? '2' : '1', String(mutant.seed), ...seeds]
@@ -29,7 +29,8 @@ for (const mutant of unitMutants) {
     sandbox.restore(mutant)
     if (!t.match(stdout, /^\d+\n$/, `a history breaks "${mutant.source}"`, { stderr })) return
     const plain = scenarioOf(Number(stdout))
-    const { broken } = (await simulateUnits(mutant.isSharing ? withSharing(plain) : plain)).findings
+    const { broken } = (await simulateReplicas(mutant.isSharing ? withSharing(plain) : plain))
+      .findings
     t.strictSame([...broken], [], `history ${stdout.trim()} passes without it`)
   })
 }

@@ -9,7 +9,7 @@ import {
   type MembershipOutcome,
   type Message,
   type NodeId,
-  type Output,
+  type RaftOutput,
   type ProposalOutcome,
   type RaftFacts,
   type RaftOptions,
@@ -56,7 +56,7 @@ export class Replica {
   paused = false
   applyHeld = false
   fetchHeld = false
-  fetching: Output['fetchSnapshot'] = null
+  fetching: RaftOutput['fetchSnapshot'] = null
   private waitingApply: { readonly restore: SnapshotMeta | null; readonly entries: Entry[] }[] = []
   private readonly options: ReplicaOptions
   private readonly context: ReplicaContext
@@ -227,15 +227,15 @@ export class Replica {
     }
   }
 
-  private takeOutput(instance: Instance): Output | null {
-    let output: Output | null = null
+  private takeOutput(instance: Instance): RaftOutput | null {
+    let output: RaftOutput | null = null
     this.guarded(() => {
       output = instance.raft.takeOutput()
     })
     return output
   }
 
-  private carryOut(instance: Instance, output: Output): void {
+  private carryOut(instance: Instance, output: RaftOutput): void {
     if (output.persist !== null) this.remember(instance, output)
     this.observe(instance)
     this.context.post(output.send)
@@ -252,7 +252,7 @@ export class Replica {
     if (this.fetching !== null && !this.fetchHeld) this.completeFetch()
   }
 
-  private remember(instance: Instance, { persist }: Output): void {
+  private remember(instance: Instance, { persist }: RaftOutput): void {
     if (persist === null) return
     instance.log.follow(persist)
     for (const entry of persist.entries) {

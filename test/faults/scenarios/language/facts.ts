@@ -2,7 +2,12 @@
  * The facts that a scenario can expect about the cluster's current state. They are never dumps of a whole output, so a
  * scenario survives any change that keeps them true. Facts about messages and requests are in facts-of-traffic.ts.
  */
-import type { Configuration, NodeId, RaftStatus, Role } from '../../../../src/core/raft/index.js'
+import type {
+  Configuration,
+  NodeId,
+  RaftStatus,
+  RaftRole,
+} from '../../../../src/core/raft/index.js'
 import type { Replica } from '../cluster/replica.js'
 import type { Fact, Finding } from './fact.js'
 import { trafficFacts } from './facts-of-traffic.js'
@@ -15,7 +20,7 @@ export const roles = [
   'preCandidate',
   'candidate',
   'leader',
-] as const satisfies readonly Role[]
+] as const satisfies readonly RaftRole[]
 
 const statusNumbers: Readonly<Record<string, (status: RaftStatus) => number>> = {
   term: (status) => status.term,

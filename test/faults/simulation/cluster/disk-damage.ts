@@ -5,7 +5,7 @@
 import type { LogIndex, Term } from '../../../../src/core/raft/index.js'
 import type {
   DamageReport,
-  Identity,
+  StoreIdentity,
   RepairOutcome,
   RepairSources,
   SnapshotStore,
@@ -27,12 +27,12 @@ const snapshotFile = /(\d{16})\.(snapshot|increment)$/
 export class DiskDamage {
   wasStruck = false
   private readonly disk: SimDisk
-  private readonly identity: Identity
+  private readonly identity: StoreIdentity
   private readonly random: SeededRandom
   /** The damaged log that the next start finds, or null if the disk is intact. */
   private stored: StoredLog | null = null
 
-  constructor(disk: SimDisk, identity: Identity, random: SeededRandom) {
+  constructor(disk: SimDisk, identity: StoreIdentity, random: SeededRandom) {
     this.disk = disk
     this.identity = identity
     this.random = random

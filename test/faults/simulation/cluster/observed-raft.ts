@@ -1,7 +1,7 @@
 /** The real core, unchanged, except that the oracles see every output before the node's loop does. */
 import {
   Raft,
-  type Output,
+  type RaftOutput,
   type RaftFacts,
   type RaftOptions,
 } from '../../../../src/core/raft/index.js'
@@ -23,7 +23,7 @@ export class ObservedRaft extends Raft {
     this.seen = this.facts()
   }
 
-  override takeOutput(): Output | null {
+  override takeOutput(): RaftOutput | null {
     const output = super.takeOutput()
     const before = this.seen
     this.seen = this.facts()

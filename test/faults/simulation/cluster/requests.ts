@@ -5,7 +5,7 @@
 import { CountersignError } from '../../../../src/base/errors.js'
 import type { SignedMessage } from '../../../../src/client/api/index.js'
 import { outcomeOfRejection, type SubmitOutcome } from '../../../../src/client/api/client.js'
-import type { ClusterNode } from '../../../../src/server/node/cluster-node.js'
+import type { ServingNode } from '../../../../src/server/node/cluster-node.js'
 import type { CommandResult } from '../../../../src/core/state-machine/index.js'
 import type { NodeId } from '../../../../src/core/raft/index.js'
 import { messageDigest } from '../../../../src/core/signing/index.js'
@@ -84,7 +84,7 @@ export class Requests {
    * this implies for a command.
    */
   async call<T>(
-    request: (node: ClusterNode) => Promise<T>,
+    request: (node: ServingNode) => Promise<T>,
     failed: (outcome: SubmitOutcome) => void = () => undefined,
   ): Promise<T | null> {
     const server = this.choose()

@@ -1,7 +1,7 @@
 /** One simulated machine: its disk, and the successive processes that run a real ClusterNode on it. */
 import { featureLevelMax } from '../../../../src/core/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
-import type { ClusterNode } from '../../../../src/server/node/cluster-node.js'
+import type { ServingNode } from '../../../../src/server/node/cluster-node.js'
 import type { PeerHello, PeerMember } from '../../../../src/server/node/ports/index.js'
 import { genesisSnapshotOf } from '../../../../src/server/node/recovery/recover-node.js'
 import {
@@ -93,7 +93,7 @@ export class Server {
   }
 
   /** The node, or null if it is down or still starting. */
-  get node(): ClusterNode | null {
+  get node(): ServingNode | null {
     return this.instance?.running?.node ?? null
   }
 

@@ -22,7 +22,7 @@ import type {
   SignedTreeStore,
   SnapshotStore,
   StateStore,
-  StateWrite,
+  StoreWrite,
 } from '../../../../src/server/storage/index.js'
 import {
   MemoryAuditLogDisk,
@@ -49,7 +49,7 @@ export type Honesty = 'honest' | 'confirms early'
 const unsyncedBatchesMax = 40
 
 interface StateBatch {
-  readonly writes: readonly StateWrite[]
+  readonly writes: readonly StoreWrite[]
   readonly applied: AppliedPoint
   /** True if the batch advanced the applied index. */
   readonly isStep: boolean

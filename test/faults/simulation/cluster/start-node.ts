@@ -7,7 +7,7 @@ import {
 import { analysesWith } from '../../../../src/server/node/analysis/analyses.js'
 import { assess } from '../../../../src/domain/risk/index.js'
 import { createMachine, type Machine } from '../../../../src/domain/queries/machine.js'
-import { ClusterNode } from '../../../../src/server/node/cluster-node.js'
+import { ServingNode } from '../../../../src/server/node/cluster-node.js'
 import { storedEntries } from '../../../../src/server/node/recovery/peer-answers.js'
 import type {
   Clock,
@@ -61,7 +61,7 @@ export interface NodeParts {
 }
 
 export interface Running {
-  readonly node: ClusterNode
+  readonly node: ServingNode
   readonly raft: ObservedRaft
   readonly machine: Machine
 }
@@ -114,7 +114,7 @@ export async function startNode(parts: NodeParts): Promise<Running> {
     context.oracles,
     new LogView(atRest.anchor, atRest.entries),
   )
-  const node = new ClusterNode({
+  const node = new ServingNode({
     identity: hello,
     version: 'simulated',
     assess: (subject) => Promise.resolve(assess(subject, analysesWith([]), 'simulated')),

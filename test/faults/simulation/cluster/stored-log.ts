@@ -3,7 +3,7 @@
  * values, missing records or files, or a store rolled back to an older state. The real check (storage/check-log.ts)
  * then examines it.
  */
-import type { Damage, DamageReport, Identity } from '../../../../src/server/storage/index.js'
+import type { Damage, DamageReport, StoreIdentity } from '../../../../src/server/storage/index.js'
 import {
   checkLog,
   type StoredEntry,
@@ -42,13 +42,13 @@ export type Corruption = (typeof corruptions)[number]
 export interface StoredLog {
   readonly surveyed: SurveyedLog
   readonly guard: GuardRecord
-  readonly identity: Identity
+  readonly identity: StoreIdentity
 }
 
 /** `newest` is the snapshot that covers the compacted entries. */
 export function storedLogOf(
   log: MemoryLogDisk,
-  identity: Identity,
+  identity: StoreIdentity,
   newest: SnapshotInfo | null,
 ): StoredLog {
   const { hardState, anchor, entries } = log.open().recovered

@@ -10,10 +10,10 @@ import {
   type Turn,
   type TurnQuestion,
 } from '../../../../src/domain/rollouts/index.js'
-import { UnitRegistry, type HeardReport } from '../../../../src/domain/rollouts/registry.js'
+import { ReplicaRegistry, type HeardReport } from '../../../../src/domain/rollouts/registry.js'
 import type { AppliedListener, Statement } from '../../../../src/server/node/ports/index.js'
-import { UnitResponder } from '../../../../src/server/node/replicas/unit-responder.js'
-import { noUnits, type Fleet } from '../../../../src/server/api/replicas/adoptions.js'
+import { ReplicaResponder } from '../../../../src/server/node/replicas/unit-responder.js'
+import { noReplicas, type Fleet } from '../../../../src/server/api/replicas/adoptions.js'
 import { standsInBy } from '../../../../src/server/api/replicas/reports/stands-in.js'
 import { TurnQueues } from '../../../../src/server/api/replicas/restart-turns.js'
 import { sha256OfText, verifyStrict } from '../../../../src/core/signing/index.js'
@@ -85,8 +85,8 @@ function found(scopes: Scopes): ObservedHarness {
 }
 
 interface RunningNode {
-  readonly registry: UnitRegistry
-  readonly responder: UnitResponder
+  readonly registry: ReplicaRegistry
+  readonly responder: ReplicaResponder
   readonly queues: TurnQueues
   readonly fleet: Fleet
 }
@@ -114,7 +114,7 @@ export class SimCluster {
 
   activate(changeId: string, fields: Omit<ProposeFields, 'by'>): void {
     this.harness.tickTo(this.clock.wallMs() + 1)
-    // The index of the proposal goes into the positions of the units, which must vary between scenarios.
+    // The index of the proposal goes into the positions of the replicas, which must vary between scenarios.
     for (let left = Number.parseInt(sha256OfText(changeId).slice(0, 2), 16); left > 0; left--)
       this.harness.skip()
     const approvers = fields.standing
@@ -154,7 +154,7 @@ export class SimCluster {
 
   /** What the first node knows, as its ports get it. */
   get fleet(): Fleet {
-    return [...this.#running.values()][0]?.fleet ?? noUnits
+    return [...this.#running.values()][0]?.fleet ?? noReplicas
   }
 
   /** Any node may answer. */
@@ -240,7 +240,7 @@ export class SimCluster {
   #start(nodeId: string): void {
     const { clock, harness } = this
     const standsIn = standsInBy(harness.machine.reads, clock)
-    const registry = new UnitRegistry({ startedAt: clock.wallMs(), standsIn })
+    const registry = new ReplicaRegistry({ startedAt: clock.wallMs(), standsIn })
     const units = {
       units: () => registry.units(),
       listensSince: () => registry.startedAt,
@@ -249,7 +249,7 @@ export class SimCluster {
     const timeSlices = { run: <T>(steps: Steps<T>) => Promise.resolve(atOnce(steps)) }
     const { reads } = harness.machine
     const fleet: Fleet = {
-      ...noUnits,
+      ...noReplicas,
       ...units,
       deliveries: () => reads.deliveries(),
       findings: () => responder,
@@ -260,7 +260,7 @@ export class SimCluster {
       clock,
       timeSlices,
     })
-    const responder = new UnitResponder({
+    const responder = new ReplicaResponder({
       nodeId,
       clusterId: harness.clusterId,
       key: signerOf(detectorOf(nodeId)),

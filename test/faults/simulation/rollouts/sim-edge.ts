@@ -1,10 +1,10 @@
-/** An edge that watches units with the real registry, and reports all of them whenever one changes and in a heartbeat. */
+/** An edge that watches replicas with the real registry, and reports all of them whenever one changes and in a heartbeat. */
 import { atOnce } from '../../../../src/base/steps.js'
-import { UnitRegistry, type HeardReport } from '../../../../src/domain/rollouts/registry.js'
+import { ReplicaRegistry, type HeardReport } from '../../../../src/domain/rollouts/registry.js'
 import { everyMs } from './sim-units.js'
 
 export class SimEdge {
-  readonly registry = new UnitRegistry({ startedAt: 0, changed: () => (this.#dueMs = 0) })
+  readonly registry = new ReplicaRegistry({ startedAt: 0, changed: () => (this.#dueMs = 0) })
   #dueMs = 0
 
   /** Returns the batch that it sends now, if any. */

@@ -1,4 +1,4 @@
-/** Programs under a supervisor, which starts them again, deploys and scales. Each has a real unit. */
+/** Programs under a supervisor, which starts them again, deploys and scales. Each has a real replica. */
 import type { SeededRandom } from '../../../support/random.js'
 import { SimProcess, type Surroundings } from '../units/sim-process.js'
 import type { Behaviour, Load } from '../units/sim-program.js'

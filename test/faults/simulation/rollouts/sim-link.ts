@@ -1,5 +1,5 @@
-/** What connects the units of a simulated fleet with the cluster: its changes, their reports and their turns. */
-import type { UnitReport } from '../../../../src/core/approval/index.js'
+/** What connects the replicas of a simulated fleet with the cluster: its changes, their reports and their turns. */
+import type { ReplicaReport } from '../../../../src/core/approval/index.js'
 import type { Reach, Turn, TurnQuestion } from '../../../../src/domain/rollouts/index.js'
 import { SimLog } from '../units/sim-log.js'
 import type { SimCluster } from './sim-cluster.js'
@@ -28,7 +28,7 @@ export class SimLink {
     })
   }
 
-  /** Serves an active change to the units, with its id as each of its values. */
+  /** Serves an active change to the replicas, with its id as each of its values. */
   publish(changeId: string): void {
     const reach = this.#cluster.reachOf(changeId)
     const { paths, delivery } = reach.change
@@ -43,7 +43,7 @@ export class SimLink {
     })
   }
 
-  send(person: string, report: UnitReport): void {
+  send(person: string, report: ReplicaReport): void {
     const heard = { person, everyMs, units: [report] }
     if (this.#edge === null) this.#cluster.deliver(heard)
     else this.#edge.registry.take(heard, this.#cluster.clock.wallMs())
@@ -59,7 +59,7 @@ export class SimLink {
   }
 
   async step(): Promise<void> {
-    // The units finish what they have begun before time goes on.
+    // The replicas finish what they have begun before time goes on.
     await new Promise(setImmediate)
     const batch = this.#edge?.step(this.#cluster.clock.wallMs())
     if (batch) this.#cluster.deliver(batch)

@@ -1,13 +1,13 @@
-/** The units of a simulated rollout: honest ones that a change may harm, and those that a lying reporter invents. */
+/** The replicas of a simulated rollout: honest ones that a change may harm, and those that a lying reporter invents. */
 import type { Reach } from '../../../../src/domain/rollouts/index.js'
-import { type Reader, type UnitReport } from '../../../../src/core/approval/index.js'
+import { type Reader, type ReplicaReport } from '../../../../src/core/approval/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 
 export type Harm = 'none' | 'refused' | 'failing' | 'hangs' | 'crashes'
 
 /**
- * `crowds` puts invented units first, `borrows` uses honest units' names, and `accuses` reports failures. `poses` claims
- * to be the relay of the honest units, and that they are healthy.
+ * `crowds` puts invented replicas first, `borrows` uses honest replicas' names, and `accuses` reports failures. `poses` claims
+ * to be the relay of the honest replicas, and that they are healthy.
  */
 export const lies = ['none', 'crowds', 'borrows', 'accuses', 'poses'] as const
 export type Lie = (typeof lies)[number]
@@ -22,7 +22,7 @@ export interface Delivered {
   readonly rolledBackAt: number | undefined
 }
 
-export class SimUnit {
+export class SimReplica {
   readonly person: string
   readonly reader: Reader
   /** Since when it has run the change; null while it does not. */
@@ -46,7 +46,7 @@ export class SimUnit {
   }
 
   /** Returns the report that it sends now, if any. */
-  step(nowMs: number, { at, rolledBackAt }: Delivered): UnitReport | null {
+  step(nowMs: number, { at, rolledBackAt }: Delivered): ReplicaReport | null {
     const latest = at === undefined ? 1 : (rolledBackAt ?? at)
     if (latest !== this.#seen.revision)
       this.#seen = { revision: latest, dueMs: nowMs + this.#lagMs }
@@ -62,7 +62,7 @@ export class SimUnit {
     return this.#report()
   }
 
-  #report(): UnitReport | null {
+  #report(): ReplicaReport | null {
     if (this.#at !== undefined && this.#harm === 'crashes') this.#run += 1
     const report = { ...this.reader, reads, revision: this.#revision, run: `run-${this.#run}` }
     if (this.#at === undefined || this.#harm === 'none' || this.#harm === 'crashes') return report
@@ -72,12 +72,12 @@ export class SimUnit {
   }
 }
 
-/** Returns the units of the reporter `liar`. All but those of `accuses` claim to be healthy with any change. */
-export function inventedUnits(
+/** Returns the replicas of the reporter `liar`. All but those of `accuses` claim to be healthy with any change. */
+export function inventedReplicas(
   lie: Lie,
-  honest: readonly SimUnit[],
+  honest: readonly SimReplica[],
   random: SeededRandom,
-): readonly SimUnit[] {
+): readonly SimReplica[] {
   const invented = Array.from({ length: 10 }, (_, n) => `ghost-${n}`)
   const names = {
     none: [],
@@ -88,16 +88,16 @@ export function inventedUnits(
   }[lie]
   const harm = lie === 'accuses' ? 'failing' : 'none'
   return names.map((unit, n) => {
-    return new SimUnit('liar', { unit, ...(n === 0 && { labels: canary }) }, harm, random)
+    return new SimReplica('liar', { unit, ...(n === 0 && { labels: canary }) }, harm, random)
   })
 }
 
-/** The units of the lie `crowds`. The liar can pick names with low positions only once the rollout has its seed. */
-export function crowdingUnits(reach: Reach, random: SeededRandom): readonly SimUnit[] {
+/** The replicas of the lie `crowds`. The liar can pick names with low positions only once the rollout has its seed. */
+export function crowdingReplicas(reach: Reach, random: SeededRandom): readonly SimReplica[] {
   return Array.from({ length: 400 }, (_, n) => `ghost-${n}`)
-    .filter((unit) => reach.positionOf(unit) < 80_000)
+    .filter((replica) => reach.positionOf(replica) < 80_000)
     .map(
       (unit, n) =>
-        new SimUnit('liar', { unit, ...(n === 0 && { labels: canary }) }, 'none', random),
+        new SimReplica('liar', { unit, ...(n === 0 && { labels: canary }) }, 'none', random),
     )
 }

@@ -117,7 +117,7 @@ const stories = {
     shop.expect(isSpared(), 'rollback: it went on after it had harmed a unit')
     expectNoBlame(shop, working[0])
     const isStaged = shop.random.chance(0.5)
-    // A fix elsewhere must be tried on the harmed unit, and a stage finds that one only by its name.
+    // A fix elsewhere must be tried on the harmed replica, and a stage finds that one only by its name.
     const isElsewhere = shop.scenario.names === 'last' && shop.random.chance(0.5)
     working.push(
       shop.change('shop', isStaged ? '1m' : undefined, isElsewhere ? undefined : working[0]),
@@ -193,7 +193,7 @@ export function accidentOf(seed: number): AccidentScenario {
     seed,
     story,
     size,
-    // A stage selects by name, so it cannot reach units that all die at once and never come back under their names.
+    // A stage selects by name, so it cannot reach replicas that all die at once and never come back under their names.
     names: story.includes('cures') ? 'last' : names,
     symptom: random.pick([...symptoms, 'is unwell', 'is unwell']),
     // A turn can only contain harm that shows before the program counts as healthy.

@@ -189,7 +189,7 @@ class Run {
     const { seed, story } = this.#scenario
     const number = this.#changes.length
     const changeId = `${seed}c${number}`.padStart(32, 'c')
-    // A unit that fails before the story begins must not undo the old change.
+    // A replica that fails before the story begins must not undo the old change.
     const isFinal = isOld && story.endsWith('before')
     this.#cluster.activate(changeId, {
       set: { [`/prod/value-${number}`]: 1 },

@@ -9,7 +9,7 @@ import { SimShop } from './sim-shop.js'
 
 const path = '/prod/shop/tonight'
 const stages = [10, 100].map((share) => ({ share, bake: '30s' }))
-/** A unit has surely run a change well by then, also as an edge tells it. */
+/** A replica has surely run a change well by then, also as an edge tells it. */
 const provenMs = 14_000
 
 function setRule(shop: SimShop, name: string, document: object): void {

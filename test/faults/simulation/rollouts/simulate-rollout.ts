@@ -8,11 +8,11 @@ import { SimCluster, stepMs } from './sim-cluster.js'
 import { SimEdge } from './sim-edge.js'
 import {
   canary,
-  crowdingUnits,
+  crowdingReplicas,
   everyMs,
-  inventedUnits,
+  inventedReplicas,
   reads,
-  SimUnit,
+  SimReplica,
   type Harm,
   type Lie,
 } from './sim-units.js'
@@ -23,9 +23,9 @@ export interface Scenario {
   readonly lie: Lie
   /** If set, no honest report arrives during much of the first stage. */
   readonly hasOutage?: boolean
-  /** If set, the honest units report through an edge. */
+  /** If set, the honest replicas report through an edge. */
   readonly hasEdge?: boolean
-  /** If set, no honest reporter has enough units to be owed one in the first stage. */
+  /** If set, no honest reporter has enough replicas to be owed one in the first stage. */
   readonly isSmall?: boolean
 }
 
@@ -52,8 +52,8 @@ class Run {
   readonly #edge = new SimEdge()
   readonly #changeId: string
   readonly #stages: readonly Stage[]
-  readonly #honest: readonly SimUnit[]
-  readonly #units: SimUnit[]
+  readonly #honest: readonly SimReplica[]
+  readonly #replicas: SimReplica[]
   #change: DeliveredChange | undefined
   #reach: Reach | undefined
   #stage = { begunMs: activationMs, tallies: 0 }
@@ -62,10 +62,10 @@ class Run {
   constructor(scenario: Scenario) {
     const { seed, harm, lie } = scenario
     const random = new SeededRandom(seed)
-    const service = (person: string, length: number): SimUnit[] =>
+    const service = (person: string, length: number): SimReplica[] =>
       Array.from({ length }, (_, n) => {
         const labels = person === 'shop' && n === 0 && { labels: canary }
-        return new SimUnit(person, { unit: `${person}-${n}`, ...labels }, harm, random)
+        return new SimReplica(person, { unit: `${person}-${n}`, ...labels }, harm, random)
       })
     this.#scenario = scenario
     this.#random = random
@@ -75,7 +75,7 @@ class Run {
     this.#honest = scenario.isSmall
       ? service('shop', random.int(2, 9))
       : [...service('shop', random.int(10, 20)), ...service('cart', random.int(0, 12))]
-    this.#units = [...this.#honest, ...inventedUnits(lie, this.#honest, random)]
+    this.#replicas = [...this.#honest, ...inventedReplicas(lie, this.#honest, random)]
     this.#cluster.harness.listeners.add(({ events }) => {
       this.#read()
       for (const { kind } of events) {
@@ -98,7 +98,7 @@ class Run {
         if (random.chance(0.01)) cluster.restartNode(random.int(500, 5000))
         if (random.chance(0.015)) cluster.changeLeader(stepMs * random.int(2, 16))
       }
-      for (const unit of this.#units) this.#report(unit, nowMs)
+      for (const replica of this.#replicas) this.#report(replica, nowMs)
       const batch = this.#scenario.hasEdge ? this.#edge.step(cluster.clock.wallMs()) : null
       if (batch !== null) cluster.send(batch)
       if (this.#scenario.lie === 'poses' && nowMs % 1000 === 0) cluster.send(this.#posed())
@@ -109,13 +109,13 @@ class Run {
 
   #crowd(): void {
     if (this.#reach === undefined || this.#change?.rollback !== undefined) return
-    for (const unit of crowdingUnits(this.#reach, this.#random)) this.#units.push(unit)
+    for (const replica of crowdingReplicas(this.#reach, this.#random)) this.#replicas.push(replica)
   }
 
-  #report(unit: SimUnit, nowMs: number): void {
-    const { person, reader } = unit
+  #report(replica: SimReplica, nowMs: number): void {
+    const { person, reader } = replica
     const at = this.#reach?.deliveredAt(reader)
-    const report = unit.step(nowMs, { at, rolledBackAt: this.#change?.rollback?.index })
+    const report = replica.step(nowMs, { at, rolledBackAt: this.#change?.rollback?.index })
     if (report === null || (person !== 'liar' && this.#isInOutage(nowMs))) return
     const source = `${person} ${reader.unit} ${report.run ?? ''}`
     const heard = { person, source, at: this.#cluster.clock.wallMs(), everyMs, units: [report] }
@@ -163,7 +163,7 @@ class Run {
     this.#expect(this.#stage.begunMs <= latestMs, 'a stage ended before its time')
     this.#expect(hasEvidence, 'no honest unit had run the change for the time of a stage')
     this.#expect(this.#scenario.harm === 'none', 'a harmful change passed a stage')
-    // An edge speaks for a unit until it finds it silent.
+    // An edge speaks for a replica until it finds it silent.
     const noticeMs = this.#scenario.hasEdge ? silenceMsOf(everyMs) + everyMs : 0
     const isUnheard = this.#isInOutage(nowMs) && this.#isInOutage(nowMs - noticeMs)
     this.#expect(!isUnheard, 'a stage passed without honest reports')
@@ -181,7 +181,7 @@ class Run {
     const named = reached.filter(
       ({ unit }) => (this.#reach?.positionOf(unit) ?? 0) >= share * 10_000,
     )
-    const { size } = new Set(this.#units.map(({ person }) => person))
+    const { size } = new Set(this.#replicas.map(({ person }) => person))
     this.#expect(
       named.length <= size * shares.length,
       'more than one stand-in per reporter and stage',

@@ -1,9 +1,13 @@
-/** Gives the real mirror of a unit the events that a node would send. */
-import type { Listing, Selection, Snapshot } from '../../../../src/client/replica/index.js'
+/** Gives the real mirror of a replica the events that a node would send. */
+import type {
+  MirrorListing,
+  ValuesSelection,
+  MirrorSnapshot,
+} from '../../../../src/client/replica/index.js'
 import { Mirror } from '../../../../src/client/replica/mirror.js'
 import { termsOf, type Delivery, type Entry } from './sim-log.js'
 
-const writeOf = ({ path, value, revision }: Entry): Listing['entries'][number] => ({
+const writeOf = ({ path, value, revision }: Entry): MirrorListing['entries'][number] => ({
   path,
   modRevision: revision,
   content: value === null ? { kind: 'deleted' } : { kind: 'value', value },
@@ -13,7 +17,7 @@ export class SimFeed {
   readonly #mirror: Mirror
   #needsListing: boolean
 
-  constructor(stored: Selection | undefined, seen: number) {
+  constructor(stored: ValuesSelection | undefined, seen: number) {
     this.#needsListing = stored?.isWhole !== true
     this.#mirror = new Mirror(this.#needsListing ? undefined : stored?.values, seen)
   }
@@ -27,7 +31,7 @@ export class SimFeed {
     all: readonly Delivery[],
     index: number,
     isCompacted: boolean,
-  ): Generator<Snapshot | undefined> {
+  ): Generator<MirrorSnapshot | undefined> {
     if (
       this.#needsListing ||
       (isCompacted && all.some(({ revision }) => revision > this.revision))
@@ -50,7 +54,7 @@ export class SimFeed {
     yield snapshot
   }
 
-  #take({ revision, change: { changeId, over }, entries }: Delivery): Snapshot | undefined {
+  #take({ revision, change: { changeId, over }, entries }: Delivery): MirrorSnapshot | undefined {
     const written = entries.map((one) => ({
       ...writeOf(one),
       previousModRevision: one.base,

@@ -1,7 +1,7 @@
-/** A plain model of what the cluster has written, and of what its watches, listings and receipts show to one unit. */
-import { covers, type Reads } from '../../../../src/base/prefixes.js'
+/** A plain model of what the cluster has written, and of what its watches, listings and receipts show to one replica. */
+import { covers, type ReadPrefixes } from '../../../../src/base/prefixes.js'
 import type { PastWrite } from '../../../../src/client/replica/decision/questions.js'
-import type { ClaimedWrite } from '../../../../src/client/replica/ledger.js'
+import type { LedgerWrite } from '../../../../src/client/replica/ledger.js'
 
 /** Null deletes the path. */
 export type Writes = ReadonlyMap<string, string | null>
@@ -13,8 +13,8 @@ export interface Change {
   readonly kind: 'change' | 'emergency' | 'choice'
   readonly writes: Writes
   readonly endsAt?: number | undefined
-  /** Undefined while its stages have not reached the unit. */
-  readonly deliveredAt: (unit: string) => number | undefined
+  /** Undefined while its stages have not reached the replica. */
+  readonly deliveredAt: (replica: string) => number | undefined
   /** `paths` lacks those that a later change has written. */
   over?: { readonly index: number; readonly isEnd: boolean; readonly paths: readonly string[] }
 }
@@ -82,11 +82,11 @@ export class SimLog {
   }
 
   /** The oldest comes first. A rollback reaches everybody, and a stage leaves out what was overwritten meanwhile. */
-  deliveriesTo(unit: string, reads: Reads): readonly Delivery[] {
+  deliveriesTo(replica: string, reads: ReadPrefixes): readonly Delivery[] {
     const all = new Map<number, Delivery>()
     for (const entry of this.#entries) {
       const { change, path } = entry
-      const revision = isUndoing(entry) ? entry.revision : change.deliveredAt(unit)
+      const revision = isUndoing(entry) ? entry.revision : change.deliveredAt(replica)
       if (revision === undefined || !covers(reads, path)) continue
       if (this.#entries.findLast((one) => one.path === path && one.revision <= revision) !== entry)
         continue
@@ -99,7 +99,7 @@ export class SimLog {
     return [...all.values()].sort((a, b) => a.revision - b.revision)
   }
 
-  history(path: string, before: number, limit: number): readonly ClaimedWrite[] {
+  history(path: string, before: number, limit: number): readonly LedgerWrite[] {
     return this.#entries
       .filter((one) => one.path === path && (before === 0 || one.revision < before))
       .slice(-limit)
@@ -111,8 +111,8 @@ export class SimLog {
       }))
   }
 
-  /** What the receipt of a change proves to this unit. */
-  writesOf(changeId: string, unit: string): readonly PastWrite[] {
+  /** What the receipt of a change proves to this replica. */
+  writesOf(changeId: string, replica: string): readonly PastWrite[] {
     const together: PastWrite[] = []
     return this.#entries
       .filter(({ change }) => change.changeId === changeId)
@@ -127,7 +127,7 @@ export class SimLog {
               deliveredAt: revision,
               undoes: change.index,
             }
-          : { ...common, ...termsOf(change), deliveredAt: change.deliveredAt(unit) }
+          : { ...common, ...termsOf(change), deliveredAt: change.deliveredAt(replica) }
         group.push(write)
         return write
       })

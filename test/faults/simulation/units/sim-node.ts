@@ -1,8 +1,8 @@
-/** The cluster of a generated history: the model of the log, with the real registry of units and the real queues of turns. */
-import type { Delivery, UnitReport } from '../../../../src/core/approval/index.js'
+/** The cluster of a generated history: the model of the log, with the real registry of replicas and the real queues of turns. */
+import type { Delivery, ReplicaReport } from '../../../../src/core/approval/index.js'
 import { atOnce, type Steps } from '../../../../src/base/steps.js'
 import type { Turn, TurnQuestion } from '../../../../src/domain/rollouts/index.js'
-import { UnitRegistry } from '../../../../src/domain/rollouts/registry.js'
+import { ReplicaRegistry } from '../../../../src/domain/rollouts/registry.js'
 import type { DeliveredChange } from '../../../../src/domain/queries/index.js'
 import { TurnQueues } from '../../../../src/server/api/replicas/restart-turns.js'
 import type { Past } from './edits.js'
@@ -11,7 +11,7 @@ import { SimLog, type Change } from './sim-log.js'
 import { VirtualTime } from './virtual-time.js'
 import type { Action, Write } from './vocabulary.js'
 
-/** Heartbeats take most of the time of a run, and every change of a unit is reported at once anyway. */
+/** Heartbeats take most of the time of a run, and every change of a replica is reported at once anyway. */
 export const everyMs = 20_000
 export const service = 'shop'
 /** The first stage reaches this replica, and the new one with which it is compared. */
@@ -27,7 +27,7 @@ export class SimNode implements Past {
   /** The changes that have reached only the canaries. */
   readonly staged = new Set<Change>()
   readonly #deliveries = new Map<Change, Delivery>()
-  readonly #registry = new UnitRegistry({ startedAt: this.time.wallMs() })
+  readonly #registry = new ReplicaRegistry({ startedAt: this.time.wallMs() })
   readonly #queues = new TurnQueues({
     fleet: {
       units: () => this.#registry.units(),
@@ -76,8 +76,8 @@ export class SimNode implements Past {
       kind,
       writes,
       endsAt: lastsMs === 0 ? undefined : step.at + lastsMs,
-      deliveredAt: (unit) =>
-        !isStaged || canaries.includes(unit)
+      deliveredAt: (replica) =>
+        !isStaged || canaries.includes(replica)
           ? index
           : this.#deliveries.get(change)?.moves[1]?.index,
     }
@@ -112,7 +112,7 @@ export class SimNode implements Past {
     this.note(`#${this.log.index} ${isEnd ? 'end' : 'rollback'} of #${change.index}`)
   }
 
-  hear(report: UnitReport): void {
+  hear(report: ReplicaReport): void {
     atOnce(this.#registry.advance(this.time.wallMs()))
     this.#registry.take({ person: service, everyMs, units: [report] }, this.time.wallMs())
   }
@@ -120,7 +120,7 @@ export class SimNode implements Past {
   async turn(question: TurnQuestion): Promise<Turn> {
     atOnce(this.#registry.advance(this.time.wallMs()))
     const turn = await this.#queues.turn({ ...question, person: service })
-    // A unit that has waited long asks less often than a real one, which saves most of the questions.
+    // A replica that has waited long asks less often than a real one, which saves most of the questions.
     return { ...turn, askAgainMs: Math.max(1000, Math.round(question.waitedMs / 2)) }
   }
 

@@ -1,5 +1,5 @@
-/** One run of a replica: the real unit, mirror, reporter and stored record around a simulated program, in virtual time. */
-import type { UnitReport } from '../../../../src/core/approval/index.js'
+/** One run of a replica: the real loop, mirror, reporter and stored record around a simulated program, in virtual time. */
+import type { ReplicaReport } from '../../../../src/core/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
 import { rangeOf } from '../../../../src/base/prefixes.js'
 import type { Turn, TurnQuestion } from '../../../../src/domain/rollouts/index.js'
@@ -9,11 +9,11 @@ import {
   recordOf,
   Reporter,
   storedOf,
-  Unit,
+  Replica,
   type Ledger,
-  type Snapshot,
+  type MirrorSnapshot,
   type StoredRecord,
-  type UnitRecord,
+  type ReplicaRecord,
 } from '../../../../src/client/replica/index.js'
 import { SimFeed } from './sim-feed.js'
 import type { SimLog } from './sim-log.js'
@@ -39,7 +39,7 @@ export interface Surroundings {
   readonly turn: ((question: TurnQuestion) => Promise<Turn>) | undefined
   /** Set if it takes part in comparisons. It returns what the change's receipt allows. */
   readonly rollbackUntil?: ((changeId: string) => number) | undefined
-  send(report: UnitReport): void
+  send(report: ReplicaReport): void
   ended(): void
   isConnected?(): boolean
   isCompacted?(): boolean
@@ -47,7 +47,7 @@ export interface Surroundings {
   crashes?(): boolean
   /** Resolves when a node has answered a question about the past, and rejects if none does. */
   lookUp?(): Promise<void>
-  /** The unit gets a new snapshot from a node that has this index. */
+  /** The replica gets a new snapshot from a node that has this index. */
   heard?(index: number): void
   /** It has done what it can with that snapshot. */
   digested?(): void
@@ -57,16 +57,16 @@ export interface Surroundings {
 export const unreachable = new CountersignError('UNREACHABLE', 'No node answers.')
 
 export class SimProcess {
-  readonly unit: Unit
+  readonly unit: Replica
   readonly program: SimProgram
-  lastReport: UnitReport | undefined
+  lastReport: ReplicaReport | undefined
   readonly #around: Surroundings
   readonly #behaviour: Behaviour
   readonly #prefixes: readonly string[]
   readonly #reporter: Reporter
   readonly #feed: SimFeed
   #ending: Ending | undefined
-  #snapshot: Snapshot | undefined
+  #snapshot: MirrorSnapshot | undefined
   #isFollowing = false
 
   constructor(around: Surroundings, behaviour: Behaviour) {
@@ -79,7 +79,7 @@ export class SimProcess {
     const record = recordOf(stored, this.now())
     const reporter = (this.#reporter = this.#newReporter())
     this.#feed = new SimFeed(record.running, disk?.seen ?? 0)
-    this.unit = new Unit({
+    this.unit = new Replica({
       ...rangeOf(this.#prefixes),
       record,
       reporter,
@@ -111,7 +111,7 @@ export class SimProcess {
     if (this.#behaviour.kind !== 'agent') this.end('reports')
   }
 
-  /** A node sends what the unit has missed, or confirms that it has all. */
+  /** A node sends what the replica has missed, or confirms that it has all. */
   async follow(): Promise<void> {
     const around = this.#around
     const { log, name } = around
@@ -180,7 +180,7 @@ export class SimProcess {
     return this.#isConnected()
   }
 
-  #keep(record: UnitRecord): void {
+  #keep(record: ReplicaRecord): void {
     const { disk } = this.#around
     if (disk === undefined || !this.survives()) return
     const stored = storedOf(this.#behaviour.kind === 'agent' ? record : trimForCache(record))

@@ -1,16 +1,16 @@
-/** The program of a simulated unit. It answers as the library, `exec` or the file agent does, and chooses no values. */
+/** The program of a simulated replica. It answers as the library, `exec` or the file agent does, and chooses no values. */
 import type { RequestCounts } from '../../../../src/core/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
 import {
   isUnset,
   refusalBy,
   type DatedProblem,
-  type Fault,
-  type Health,
+  type ValueFault,
+  type ProgramHealth,
   type Program,
   type Rejection,
-  type Step,
-  type Unit,
+  type ProgramStep,
+  type Replica,
   type Values,
 } from '../../../../src/client/replica/index.js'
 import type { Settings } from './sim-log.js'
@@ -40,8 +40,8 @@ export interface Behaviour {
   isBroken?(load: Load): boolean
   /** Returns what it has answered in one step of the simulation, if it counts requests. */
   answers?(load: Load): Required<RequestCounts> | undefined
-  /** The unit hands these values over, or names them as what to fall back to. */
-  given?(settings: Settings, reason: Step['reason']): void
+  /** The replica hands these values over, or names them as what to fall back to. */
+  given?(settings: Settings, reason: ProgramStep['reason']): void
   interrupted?(): void
   loaded?(settings: Settings): void
   gotVerdict?(load: Load): void
@@ -55,7 +55,7 @@ export interface Load {
 }
 
 interface Process {
-  readonly unit: Unit
+  readonly unit: Replica
   readonly compares: boolean
   now(): number
   after(ms: number, callback: () => void): unknown
@@ -79,7 +79,7 @@ export class SimProgram implements Program {
   /** What it has loaded last, and the last of those on which there is a verdict. */
   loading: Load | undefined
   running: Load | undefined
-  /** The errors that a unit meets only through a bug. */
+  /** The errors that a replica meets only through a bug. */
   readonly bugs: CountersignError[] = []
   readonly #behaviour: Behaviour
   readonly #process: Process
@@ -96,7 +96,7 @@ export class SimProgram implements Program {
     this.#process = process
   }
 
-  check(values: Values): Promise<Fault | null> {
+  check(values: Values): Promise<ValueFault | null> {
     const { prefix, shared = [] } = this.#behaviour
     this.#process.survives()
     const paths = isUnset(values) ? [] : (this.#behaviour.refuses?.(settingsOf(values)) ?? null)
@@ -109,7 +109,7 @@ export class SimProgram implements Program {
     )
   }
 
-  async apply({ values, fallback, reason }: Step): Promise<'taken' | 'later' | Rejection> {
+  async apply({ values, fallback, reason }: ProgramStep): Promise<'taken' | 'later' | Rejection> {
     const [behaviour, process, settings] = [this.#behaviour, this.#process, settingsOf(values)]
     const { kind, switchMs } = behaviour
     if (this.#isStopping || !process.survives()) return 'later'
@@ -135,7 +135,7 @@ export class SimProgram implements Program {
     if (this.loading !== undefined && this.running === this.loading) this.#report()
   }
 
-  health(): Health {
+  health(): ProgramHealth {
     if (this.loading === undefined) return 'idle'
     const { kind } = this.#behaviour
     const isHealthyNow = this.#problem === undefined

@@ -1,4 +1,4 @@
-/** The virtual level: plays a history on real units, freezes one fault and heals the rest, and demands that they converge. */
+/** The virtual level: plays a history on real replicas, freezes one fault and heals the rest, and demands that they converge. */
 import { SeededRandom } from '../../../support/random.js'
 import { differenceOf, hasOver, objectionTo, type Objection } from './at-rest.js'
 import { actionsOf } from './edits.js'
@@ -9,12 +9,12 @@ import { SimNode } from './sim-node.js'
 import { isFault, type Fault } from './vocabulary.js'
 import { Findings, type Outcome } from './witness.js'
 
-/** A harmed replica that is gone stops the turns for 15 minutes, and a unit tries refused values again within 10. */
+/** A harmed replica that is gone stops the turns for 15 minutes, and a replica tries refused values again within 10. */
 const patienceMs = 40 * 60_000
 /** All faults and temporary changes have ended by then. */
 const healedMs = 120_000
 
-export async function simulateUnits(scenario: Scenario): Promise<Outcome> {
+export async function simulateReplicas(scenario: Scenario): Promise<Outcome> {
   const world = { scenario, node: new SimNode(), findings: new Findings() }
   const { node, findings } = world
   const { size, frozen } = scenario
@@ -82,7 +82,7 @@ function isStranded({ witness: { stranded } }: SimHost, { excused }: Findings): 
   return stranded !== undefined
 }
 
-/** Waits until the replicas have the right values, and have kept them for longer than a unit waits to try others. */
+/** Waits until the replicas have the right values, and have kept them for longer than a replica waits to try others. */
 async function converge(
   { node: { time, log }, findings }: World,
   hosts: readonly SimHost[],

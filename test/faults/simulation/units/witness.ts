@@ -1,6 +1,6 @@
 /** Checks what must hold at every moment. It sees what goes into one replica and what its program gets, but no record. */
 import type { Turn } from '../../../../src/domain/rollouts/index.js'
-import type { Step } from '../../../../src/client/replica/index.js'
+import type { ProgramStep } from '../../../../src/client/replica/index.js'
 import { has, refuses, textOf } from './natures.js'
 import type { Scenario } from './scenario.js'
 import { findDisplaced, findMissing, isHeldAnyway } from './shared-names.js'
@@ -23,7 +23,7 @@ export class Findings {
   readonly broken = new Map<Property, string>()
   /** The exceptions that the history has needed. */
   readonly excused = new Set<string>()
-  /** The replicas that were healthy until their unit stopped them. */
+  /** The replicas that were healthy until their own loop stopped them. */
   readonly restarting = new Set<string>()
   /** The deliveries that have passed a stop, and have harmed a healthy replica. */
   readonly passed = new Set<number>()
@@ -102,7 +102,7 @@ export class Witness {
       this.#fail('never down', 'does not start from its cache')
   }
 
-  given(settings: Settings, reason: Step['reason']): void {
+  given(settings: Settings, reason: ProgramStep['reason']): void {
     if (settings.size === 0 || refuses(settings) !== null)
       this.#fail('never down', `gets what its check refuses: ${textOf(settings)}`)
     if (this.#parts.scenario.isSharing) this.#checkNames(settings)
@@ -199,13 +199,13 @@ export class Witness {
 
   #whyNoTurn(): string | undefined {
     if (this.turn?.state !== 'free') return undefined
-    // It then reports a plain refusal, and the queues have no place for such a unit.
+    // It then reports a plain refusal, and the queues have no place for such a replica.
     if (this.#hasEverLackedHistory) return 'no turn after a refusal without history'
     const hasEnded = [...(this.#current ?? [])].some((one) => this.#hasEndedUnseen(...one, 0))
     return hasEnded ? 'no turn for the end of a stand-in' : undefined
   }
 
-  /** Returns why a unit that can ask no node does not know that these values are over. */
+  /** Returns why a replica that can ask no node does not know that these values are over. */
   #whyUnaware(over: readonly (readonly [string, string])[]): string | undefined {
     const nowMs = this.#parts.node.time.wallMs()
     if (over.every((one) => this.#hasEndedUnseen(...one, nowMs)))

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { globMatches } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
-import { View } from '../../../../src/daemons/edge/view.js'
+import { EdgeView } from '../../../../src/daemons/edge/view.js'
 import { treeOf, writeSettings } from '../../../../src/domain/formats/index.js'
 import { filteredIncident } from '../../../../src/server/api/access/filtered-views.js'
 import { publicReads } from '../../../../src/server/api/access/index.js'
@@ -44,9 +44,10 @@ await t.test('the open part of a layout gives the same file, and has no other na
       const layout = { order, float: used }
       const values = used.map((place) => [`/prod/app${place}`, 1] as const)
       const closed = some.map((glob) => `/prod/app${glob}`)
-      const filter = new View([...values, ['/sys/readers/app', readersOf(...closed)]]).filterFor(
-        null,
-      )
+      const filter = new EdgeView([
+        ...values,
+        ['/sys/readers/app', readersOf(...closed)],
+      ]).filterFor(null)
       const open = values.filter(([path]) => !closed.some((glob) => globMatches(glob, path)))
       const given = filter.sees(layoutPath) ? (filter.value(layoutPath, layout) ?? null) : null
       const fileWith = (one: Json): string =>
@@ -166,7 +167,7 @@ await t.test(
   'an edge serves a layout from level 14 whole, and cuts one from level 15',
   async (t) => {
     const level = '/sys/cluster/featureLevel'
-    const view = new View([
+    const view = new EdgeView([
       [level, 14],
       ['/sys/readers/app', readersOf('/prod/app/x/**')],
     ])

@@ -19,7 +19,11 @@ import { casesOf } from '../../../support/property-seed.js'
 import { minute } from '../../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../../support/state-machine/receipt-harness.js'
 import { play, scripts, viewers } from '../../../support/state-machine/rollout-stories.js'
-import { approvers, stagedHarness, units } from '../../../support/state-machine/staged-changes.js'
+import {
+  approvers,
+  stagedHarness,
+  replicas,
+} from '../../../support/state-machine/staged-changes.js'
 
 const versionsOf = ({ reads }: Machine): AnswerVersions => ({
   ofList: (prefix, viewer) => reads.listVersion(prefix, viewer),
@@ -213,13 +217,13 @@ await t.test('a node and its edge follow the stages, the rollback and a restrict
   const clients = [above.address, edge.grpcAddress ?? ''].map((address) =>
     verifying(t, address, harness.genesis),
   )
-  const some = units.slice(0, 8)
+  const some = replicas.slice(0, 8)
   const seen = async (): Promise<readonly string[]> => {
     above.cluster.deliver()
     const last = [...harness.machine.writtenSince(0, '/', 'every-stage')].at(-1)?.revision
     await until(() => edge.status().ready && edge.status().revision === last)
     const [ofNode = [], ofEdge] = await Promise.all(
-      clients.map((client) => Promise.all(some.map((unit) => listed(client, unit)))),
+      clients.map((client) => Promise.all(some.map((replica) => listed(client, replica)))),
     )
     t.same(ofEdge, ofNode)
     return [...new Set(ofNode)].sort()

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { composeReadToken } from '../../../../src/client/api/read-token.js'
 import { Couriers } from '../../../../src/server/api/cluster-health/couriers.js'
-import { Warnings } from '../../../../src/server/api/cluster-health/warnings.js'
+import { LastingWarnings } from '../../../../src/server/api/cluster-health/warnings.js'
 import type { PresentState } from '../../../../src/server/node/ports/index.js'
 import { courierAudienceOf } from '../../../../src/wire/index.js'
 import { FakeNode } from '../../../support/fake-admin-node.js'
@@ -27,7 +27,7 @@ function setup() {
   }
   let now = us.now
   const couriers = new Couriers({ present, wallMs: () => now })
-  const warnings = new Warnings()
+  const warnings = new LastingWarnings()
   const status = { ...new FakeNode().status(), ready: true }
   function report(
     failure = '',

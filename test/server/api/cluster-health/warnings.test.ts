@@ -2,7 +2,10 @@
 import t from 'tap'
 import type { NodeStatus } from '../../../../src/server/node/ports/index.js'
 import type { LogIndex } from '../../../../src/core/raft/index.js'
-import { Warnings, type WarningFacts } from '../../../../src/server/api/cluster-health/warnings.js'
+import {
+  LastingWarnings,
+  type WarningFacts,
+} from '../../../../src/server/api/cluster-health/warnings.js'
 import { FakeNode } from '../../../support/fake-admin-node.js'
 
 const minute = 60_000
@@ -19,7 +22,7 @@ const audit = {
 }
 
 function watch(): (minutes: number, own: Partial<WarningFacts>) => string {
-  const warnings = new Warnings()
+  const warnings = new LastingWarnings()
   return (minutes, own) => {
     warnings.update({ ...calm, ...own }, minutes * minute)
     return [...new Set(warnings.current.map(({ kind }) => kind))].join()

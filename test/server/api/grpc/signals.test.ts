@@ -10,14 +10,14 @@ import {
 import { CountersignError } from '../../../../src/base/errors.js'
 import type {
   ResponsePort,
-  SignalFacts,
-  SignalsPort,
+  MetricFacts,
+  MetricsPort,
 } from '../../../../src/server/node/ports/index.js'
 import type { Envelope } from '../../../../src/core/signing/index.js'
 import { signerOf } from '../../../support/state-machine/harness.js'
 import { FakeCluster } from '../../../support/fake-cluster.js'
 
-const facts: SignalFacts = {
+const facts: MetricFacts = {
   name: 'errors',
   unit: '1/s',
   direction: 'up',
@@ -67,9 +67,9 @@ const response: ResponsePort = {
   }),
 }
 const posted: Envelope[] = []
-const signals: Omit<SignalsPort, 'onSample' | 'exporter' | 'roundsOf' | 'readerOf'> = {
+const metrics: Omit<MetricsPort, 'onSample' | 'exporter' | 'roundsOf' | 'readerOf'> = {
   list: () => [facts, { ...facts, name: 'latency' }],
-  samplesOf: (_signal, source) => (source === 'prom' ? past : []),
+  samplesOf: (_metric, source) => (source === 'prom' ? past : []),
   post: (envelope) => {
     posted.push(envelope)
     if (posted.length === 1) return Promise.resolve(['taken', 'soon'])
@@ -84,7 +84,7 @@ async function serve(t: Test) {
     node,
     listen: '127.0.0.1:0',
     tls: 'plaintext',
-    signals: signals as SignalsPort,
+    signals: metrics as MetricsPort,
     response,
     limits: { stopGraceMs: 100 },
   })

@@ -19,7 +19,7 @@ import {
   issueNodeCertificate,
   makeAuthority,
 } from '../../../../src/tasks/provisioning/index.js'
-import { Gate } from '../../../../src/server/api/grpc/handlers.js'
+import { CallGate } from '../../../../src/server/api/grpc/handlers.js'
 import {
   defaultLimits,
   logInTunnel,
@@ -164,7 +164,7 @@ await t.test('tunnels leave room for direct callers', async (t) => {
 
 await t.test('noise in a tunnel does not block the node that relays it', (t) => {
   const limits = { ...defaultLimits, noisePerAddress: { burst: 1, perSecond: 1 } }
-  const gate = new Gate(
+  const gate = new CallGate(
     limits,
     () => 0,
     (peer) => peer !== '127.0.0.2:3',

@@ -81,7 +81,7 @@ await t.test('the real servers have the routes of the document, and no unmarked 
 
 const value = { path: 'prod/shop/timeout' }
 const shop = { prefix: 'prod/shop' }
-const unit = { unit: 'shop-1', reads: ['/prod/shop/'], revision: 1 }
+const replica = { unit: 'shop-1', reads: ['/prod/shop/'], revision: 1 }
 const resource = { params: { resource: bundlePath }, keepsSlashes: true }
 
 type Case = readonly [status: number, request: Request]
@@ -90,8 +90,8 @@ const plain: readonly Case[] = [[200, {}]]
 /** In this order, so that the lists have a replica. */
 const cases: Readonly<Record<string, readonly Case[]>> = {
   sendReport: [
-    [204, { body: { everyMs: 60_000, units: [unit] } }],
-    [400, { body: { everyMs: 60_000, units: [{ ...unit, reads: ['no path'] }] } }],
+    [204, { body: { everyMs: 60_000, units: [replica] } }],
+    [400, { body: { everyMs: 60_000, units: [{ ...replica, reads: ['no path'] }] } }],
   ],
   getValue: [
     [200, { params: value }],

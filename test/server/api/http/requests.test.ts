@@ -5,13 +5,13 @@ import net from 'node:net'
 import Fastify, { type FastifyRequest } from 'fastify'
 import t, { type Test } from 'tap'
 import { onPagePort, readFor, senderOf } from '../../../../src/server/api/http/index.js'
-import type { Caller } from '../../../../src/server/api/reading/index.js'
+import type { AnsweredCaller } from '../../../../src/server/api/reading/index.js'
 
 /** Two requests on one connection, of which none is answered. */
 async function pipelined(t: Test) {
   const server = Fastify({ forceCloseConnections: true })
   t.teardown(() => server.close())
-  const callers: Caller[] = []
+  const callers: AnsweredCaller[] = []
   const arrived = new Promise<net.Socket>((resolve) => {
     server.get('/', (request, reply) => {
       if (callers.push(readFor(reply).caller) === 2) resolve(request.socket)

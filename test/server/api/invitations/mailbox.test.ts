@@ -8,11 +8,11 @@ import {
   signWithdrawal,
   type MemberInvitation,
   type SignedRequest,
-  type Terms,
+  type InvitationTerms,
 } from '../../../../src/client/api/invitations/index.js'
 import { recipientCode } from '../../../../src/domain/review/index.js'
 import { makeKeyRequest } from '../../../../src/tasks/provisioning/index.js'
-import { Mailbox, Register } from '../../../../src/server/api/invitations/index.js'
+import { Mailbox, InvitationRegister } from '../../../../src/server/api/invitations/index.js'
 import { generateSigner } from '../../../../src/core/signing/key-file.js'
 import { FakeNode } from '../../../support/fake-admin-node.js'
 import {
@@ -42,12 +42,12 @@ function setUp() {
   }
   const start = (): Mailbox =>
     new Mailbox({
-      register: new Register({ wallMs: () => clock.nowMs, saved: disk.saved, save }),
+      register: new InvitationRegister({ wallMs: () => clock.nowMs, saved: disk.saved, save }),
       node: { present, read: (consistency, query) => fake.read(consistency, query) },
       wallMs: () => clock.nowMs,
       ca: () => '',
     })
-  const invite = (by: string, terms: Partial<Terms> = {}): Promise<MemberInvitation> =>
+  const invite = (by: string, terms: Partial<InvitationTerms> = {}): Promise<MemberInvitation> =>
     signInvitation(
       { nodes: [], caPins: [], restores: [] },
       { clusterId, adds: 'person', id: 'erin', groups: [], notAfter: monday + day, ...terms },

@@ -12,7 +12,7 @@ import {
   approvers,
   plan,
   stagedHarness,
-  units,
+  replicas,
 } from '../../../support/state-machine/staged-changes.js'
 import { minute, StateMachineHarness } from '../../../support/state-machine/harness.js'
 
@@ -69,7 +69,7 @@ function setup(script: readonly (Move | null)[]) {
 const whole = (item: EntryView) => ({ item, bytes: 10 })
 
 await t.test('property: a page of values is that of its last revision', (t) => {
-  const viewers = fc.constantFrom<Viewer | undefined>(undefined, 'tree', ...units.slice(0, 3))
+  const viewers = fc.constantFrom<Viewer | undefined>(undefined, 'tree', ...replicas.slice(0, 3))
   const sizes = fc.record({
     limit: fc.constantFrom(2, 4, 100),
     bytesMax: fc.constantFrom(30, 1000),

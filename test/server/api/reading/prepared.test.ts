@@ -1,11 +1,11 @@
 import { mock } from 'node:test'
 import t from 'tap'
-import { Prepared, preparedMsMax } from '../../../../src/server/api/reading/prepared.js'
+import { PreparedAnswer, preparedMsMax } from '../../../../src/server/api/reading/prepared.js'
 
 await t.test('answers are bounded in bytes and in age', async (t) => {
   mock.timers.enable({ apis: ['setTimeout'] })
   t.teardown(() => mock.timers.reset())
-  const prepared = new Prepared<string>(100_000)
+  const prepared = new PreparedAnswer<string>(100_000)
   const kept = (): string => ['a', 'b', 'c', 'd', 'huge'].map((name) => prepared.get(name)).join('')
   for (const name of ['a', 'b', 'c', 'c']) prepared.keep(name, name, 30_000)
   prepared.get('a')
@@ -23,7 +23,7 @@ await t.test('answers are bounded in bytes and in age', async (t) => {
 await t.test(
   'callers share the work, but neither a failure nor a partial answer is kept',
   async (t) => {
-    const prepared = new Prepared<number>(100_000)
+    const prepared = new PreparedAnswer<number>(100_000)
     let made = 0
     const ask = (bytes: number | null) =>
       prepared.of(

@@ -11,14 +11,14 @@ import {
 import {
   readFewAtOnce,
   readInSlices,
-  type Caller,
+  type AnsweredCaller,
 } from '../../../../src/server/api/reading/index.js'
 
 const mebibyte = 1024 * 1024
 
 let callers = 0
 
-class TestCaller extends EventEmitter implements Caller {
+class TestCaller extends EventEmitter implements AnsweredCaller {
   readonly peer = `host-${callers++}:1`
   #isOver = false
   isOver = (): boolean => this.#isOver
@@ -82,7 +82,7 @@ await t.test('only a few heavy reads run at a time, and one that fails makes roo
 })
 
 await t.test('large answers wait until others are taken; small ones do not', async (t) => {
-  const read = (caller: Caller, bytes: number) =>
+  const read = (caller: AnsweredCaller, bytes: number) =>
     readInSlices(source(), { consistency: 'local', caller }, function* (): Steps<void> {
       yield bytes
     })

@@ -1,8 +1,8 @@
-/** What a unit hears when it asks which changes its fleet is busy with. */
+/** What a replica hears when it asks which changes its fleet is busy with. */
 import t from 'tap'
 import { atOnce } from '../../../../src/base/steps.js'
-import { adoptionsOf, noUnits } from '../../../../src/server/api/replicas/index.js'
-import { listed, unit } from '../../../domain/rollouts/fleet.js'
+import { adoptionsOf, noReplicas } from '../../../../src/server/api/replicas/index.js'
+import { listed, replica } from '../../../domain/rollouts/fleet.js'
 import { authorityHarness, Scene } from '../../../support/state-machine/authority-stories.js'
 import { rule } from '../../../support/state-machine/harness.js'
 import { undoable } from '../../../support/state-machine/required-rollouts.js'
@@ -12,8 +12,12 @@ await t.test('a prefix stands for the changes that its readers lack, oldest firs
   const { reads } = scene.harness.machine
   scene.rules(rule('all', ['**'], undoable))
   scene.set({ 'web/applied': 1 })
-  const units = [unit('u', { reads: ['/shop/web/'], revision: scene.harness.index })]
-  const fleet = { ...noUnits, units: () => listed(units), deliveries: () => reads.deliveries() }
+  const replicas = [replica('u', { reads: ['/shop/web/'], revision: scene.harness.index })]
+  const fleet = {
+    ...noReplicas,
+    units: () => listed(replicas),
+    deliveries: () => reads.deliveries(),
+  }
   const ask = (changeIds: string[], seen = reads): string[] =>
     atOnce(
       adoptionsOf(() => seen, fleet, { changeIds, paths: ['/shop/web/'], seesAllOf: () => true }),

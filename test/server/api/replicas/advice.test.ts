@@ -1,15 +1,15 @@
 /** What people are told of a verdict, and whether the nodes could roll back at all. */
 import t from 'tap'
-import type { Verdict, VerdictKind } from '../../../../src/domain/rollouts/index.js'
+import type { RolloutVerdict, VerdictKind } from '../../../../src/domain/rollouts/index.js'
 import { decideNextSteps } from '../../../../src/domain/rollouts/verdict/decide.js'
-import { noUnits, type Fleet } from '../../../../src/server/api/replicas/index.js'
+import { noReplicas, type Fleet } from '../../../../src/server/api/replicas/index.js'
 import {
   ofMissingRecovery,
-  ofUnwellUnits,
+  ofUnwellReplicas,
 } from '../../../../src/server/node/notifications/events/units.js'
 import { plainText } from '../../../../src/server/node/notifications/phrase.js'
-import { noticeSources, publicAdoption } from '../../../../src/server/start/notice-sources.js'
-import { listed, problem, unit } from '../../../domain/rollouts/fleet.js'
+import { notificationSources, publicAdoption } from '../../../../src/server/start/notice-sources.js'
+import { listed, problem, replica } from '../../../domain/rollouts/fleet.js'
 import { authorityHarness, Scene } from '../../../support/state-machine/authority-stories.js'
 import { hour, minute, rule } from '../../../support/state-machine/harness.js'
 import { reported } from '../../../support/state-machine/tallies.js'
@@ -26,12 +26,16 @@ function failing(fields: Parameters<typeof rule>[2] = watched) {
   const [suspect, changeId] = [scene.set({ a: 1 }), scene.set({ b: 1 })]
   harness.tick()
   const units = [
-    unit('u', { reads: ['/shop/'], revision: harness.index, ...problem('failing', harness.index) }),
+    replica('u', {
+      reads: ['/shop/'],
+      revision: harness.index,
+      ...problem('failing', harness.index),
+    }),
   ]
   async function scanOf(kind: VerdictKind, afterMs = 0) {
     const none = { healthy: 0, failing: 0, silent: 0 }
     const obstacle = reads.rollbackObstacle(changeId, harness.now)
-    const verdict: Verdict = {
+    const verdict: RolloutVerdict = {
       rows: [
         { service: 'shop', kind, with: { ...none, failing: 1 }, without: none, canCompare: true },
       ],
@@ -41,7 +45,7 @@ function failing(fields: Parameters<typeof rule>[2] = watched) {
       ...(obstacle && { obstacle }),
     }
     const fleet: Fleet = {
-      ...noUnits,
+      ...noReplicas,
       units: () => listed(units),
       findings: () => ({
         verdictOn: () => verdict,
@@ -57,7 +61,7 @@ function failing(fields: Parameters<typeof rule>[2] = watched) {
     return {
       reads,
       adoptions,
-      sources: noticeSources,
+      sources: notificationSources,
       nowMs: harness.now + afterMs,
       isNew: () => true,
     }
@@ -126,7 +130,7 @@ await t.test('a comparison that leads to no rollback has a notification of its o
     silent: 0,
   }
   const noticeOf = async (verdict: VerdictKind) =>
-    ofUnwellUnits(await scanOf(verdict), { ...incident, verdict })[0]!
+    ofUnwellReplicas(await scanOf(verdict), { ...incident, verdict })[0]!
   const cleared = await noticeOf('cleared')
   t.not(cleared.id, (await noticeOf('comparing')).id)
   t.match(plainText(cleared.sentence), 'tried the earlier values, and that did not help')

@@ -1,9 +1,9 @@
 // @integration
-/** What a node's status says of units that fail or are lost while nothing is undone. */
+/** What a node's status says of replicas that fail or are lost while nothing is undone. */
 import t from 'tap'
 import { atOnce } from '../../../../src/base/steps.js'
 import { IncidentSurvey } from '../../../../src/server/api/replicas/incidents/incident-survey.js'
-import { noUnits } from '../../../../src/server/api/replicas/index.js'
+import { noReplicas } from '../../../../src/server/api/replicas/index.js'
 import { ongoingIncidentsMax } from '../../../../src/server/api/replicas/limits.js'
 import { IncidentScene } from '../../../support/incident-scene.js'
 import { minute } from '../../../support/state-machine/harness.js'
@@ -84,7 +84,7 @@ await t.test('an incident of a signal lasts until the signal is good', async (t)
   for (const by of ['detector-1', 'detector-2']) harness.detect(by, changeId)
   let isBad = true
   const signalProblems = () => (isBad ? [{ name: 'errors', problem: 'is bad' } as const] : [])
-  const survey = new IncidentSurvey({ ...noUnits, signalProblems }, harness.machine.reads)
+  const survey = new IncidentSurvey({ ...noReplicas, signalProblems }, harness.machine.reads)
   const listed = [true, true, false, true].map((bad, round) => {
     isBad = bad
     atOnce(survey.update(harness.now + 5 * round * minute))

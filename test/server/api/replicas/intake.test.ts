@@ -1,27 +1,30 @@
 // @integration
 /** The rate limit on reports, on a clock that stands still until the test moves it. */
 import t from 'tap'
-import { limits, type UnitReport } from '../../../../src/core/approval/index.js'
+import { limits, type ReplicaReport } from '../../../../src/core/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
 import { composeReport, sign } from '../../../../src/client/api/index.js'
 import type { Taken } from '../../../../src/domain/rollouts/index.js'
 import { ReportIntake, type ReportRelay } from '../../../../src/server/api/replicas/index.js'
-import { nodeUnitsPerSecond, reportCostUnits } from '../../../../src/server/api/replicas/limits.js'
+import {
+  nodeReplicasPerSecond,
+  reportCostReplicas,
+} from '../../../../src/server/api/replicas/limits.js'
 import type { Envelope } from '../../../../src/core/signing/index.js'
 import { FakeCluster } from '../../../support/fake-cluster.js'
 import { signerOf } from '../../../support/state-machine/harness.js'
 
 const cluster = new FakeCluster({ size: 1 })
 const { present } = cluster.first
-const units: readonly UnitReport[] = Array.from({ length: limits.reportUnitsMax }, (_, n) => ({
+const units: readonly ReplicaReport[] = Array.from({ length: limits.reportUnitsMax }, (_, n) => ({
   unit: `u${n}`,
   reads: ['/prod/'],
   revision: 1,
 }))
-const cost = reportCostUnits + units.length
+const cost = reportCostReplicas + units.length
 
 /** The number of full reports that three seconds' allowance admits. */
-const nodeBurst = Math.floor((3 * nodeUnitsPerSecond) / cost)
+const nodeBurst = Math.floor((3 * nodeReplicasPerSecond) / cost)
 
 function signedBy(person: string): Envelope {
   const signer = signerOf(person)
@@ -69,7 +72,7 @@ await t.test(
     const report = signedBy('bob')
     t.equal(await admitted(() => intake.signed(report), nodeBurst + 1), nodeBurst)
     const retryAfterMs = Math.ceil(
-      (1000 * (cost - ((3 * nodeUnitsPerSecond) % cost))) / nodeUnitsPerSecond,
+      (1000 * (cost - ((3 * nodeReplicasPerSecond) % cost))) / nodeReplicasPerSecond,
     )
     await t.rejects(plain('bob'), { code: 'RATE_LIMITED', details: { retryAfterMs } })
     t.same([world.missed, intake.refused.get('RATE_LIMITED')], [['bob', 'bob'], 2])
@@ -84,7 +87,7 @@ await t.test('a signer that waits as it is told gets no more than its rate', asy
   await admitted(() => plain('bob'), nodeBurst + 1)
   let taken = 0
   for (; world.nowMs < 1000; world.nowMs++) taken += await admitted(() => plain('bob'), 1)
-  t.ok(Math.abs(taken * cost - nodeUnitsPerSecond) <= cost, `${taken} reports in a second`)
+  t.ok(Math.abs(taken * cost - nodeReplicasPerSecond) <= cost, `${taken} reports in a second`)
 })
 
 await t.test('an edge allows more than a node', async (t) => {

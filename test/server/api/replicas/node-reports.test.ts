@@ -5,7 +5,7 @@ import {
   limits,
   reasonOf,
   type ReportBody,
-  type UnitReport,
+  type ReplicaReport,
 } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
 import { composeReadToken, composeReport, connect, sign } from '../../../../src/client/api/index.js'
@@ -40,7 +40,7 @@ const node: NodePort = Object.assign(new FakeCluster({ harness, size: 1 }).first
 Object.defineProperty(node, 'audit', { value: { checkpoint: () => null } })
 const { present } = node
 
-const unit = (name: string, fields: Partial<UnitReport> = {}): UnitReport => ({
+const replica = (name: string, fields: Partial<ReplicaReport> = {}): ReplicaReport => ({
   unit: name,
   reads: ['/prod/'],
   revision,
@@ -83,7 +83,7 @@ function twoNodes(aheadMs: Readonly<Record<string, number>> = {}) {
   function signed(person: string, fields: Partial<ReportBody> = {}) {
     const signer = signerOf(person)
     const head = { clusterId, person, keyId: signer.keyId, source: 'ab'.repeat(16), at: nowMs }
-    return sign(composeReport({ ...head, everyMs: 1000, units: [unit('u')], ...fields }), signer)
+    return sign(composeReport({ ...head, everyMs: 1000, units: [replica('u')], ...fields }), signer)
   }
   return { a, b, clock, until, signed }
 }
@@ -112,7 +112,7 @@ async function clientOf(t: Test, units: NodeReports, person?: string) {
 await t.test('every node hears a signed report, and counts it for the change', async (t) => {
   const { a, b, until, signed } = twoNodes()
   const problem = { kind: 'refused', revision, why: 'quotes a secret' } as const
-  const units = [unit('good'), unit('bad', { revision: revision - 1, problem })]
+  const units = [replica('good'), replica('bad', { revision: revision - 1, problem })]
   await (await clientOf(t, a)).report(signed('bob', { units }))
   await until(() => atOnce(b.units()).length === 2)
   const [alice, bob] = [await clientOf(t, b, 'alice'), await clientOf(t, b, 'bob')]
@@ -144,7 +144,7 @@ await t.test('a node with a wrong clock calls no unit silent that its peer hears
 
 await t.test('a failed check of a start is no failure, and is told only to readers', async (t) => {
   const { a, b, until, signed } = twoNodes()
-  const units = [unit('slow', { revision: revision - 1, unready: 'timed out' })]
+  const units = [replica('slow', { revision: revision - 1, unready: 'timed out' })]
   await (await clientOf(t, a)).report(signed('bob', { units }))
   await until(() => atOnce(b.units()).length === 1)
   const reasons = { alice: 'it is starting, and its last health check timed out', bob: undefined }
@@ -163,7 +163,7 @@ await t.test('a report that proves nothing is refused, and says why', async (t) 
   await client.report(good)
   await client.report(good)
   const { envelope } = signed('carol')
-  const plain = { everyMs: 1000, units: [unit('u')] }
+  const plain = { everyMs: 1000, units: [replica('u')] }
   const cases = [
     ['REPORT_REPLAYED', signed('bob', { at: clock.wallMs() - 1 })],
     ['REPORT_UNTIMELY', signed('bob', { at: clock.wallMs() + 60_001 })],
@@ -171,9 +171,9 @@ await t.test('a report that proves nothing is refused, and says why', async (t) 
     ['TOKEN_REFUSED', signed('stranger')],
     ['BAD_SIGNATURE', { envelope: { ...envelope, signature: good.envelope.signature } }],
     ['BODY_INVALID', signed('carol', { person: 'alice' })],
-    ['BODY_INVALID', signed('carol', { units: [unit('u', { person: 'alice' })] })],
-    ['BODY_INVALID', signed('carol', { units: [unit('line\nbreak')] })],
-    ['NOT_A_READER', signed('carol', { units: [unit('u', { reads: ['/prod/secret/'] })] })],
+    ['BODY_INVALID', signed('carol', { units: [replica('u', { person: 'alice' })] })],
+    ['BODY_INVALID', signed('carol', { units: [replica('line\nbreak')] })],
+    ['NOT_A_READER', signed('carol', { units: [replica('u', { reads: ['/prod/secret/'] })] })],
     ['TOKEN_NEEDED', plain],
   ] as const
   for (const [code, report] of cases) await t.rejects(client.report(report), { code }, code)
@@ -194,7 +194,7 @@ await t.test('a node relays what curl sends, and shows readers that do not repor
   }
   const post = async (payload: string) =>
     (await server.inject({ method: 'POST', url: '/reports', headers, payload })).statusCode
-  t.equal(await post(JSON.stringify({ everyMs: 60_000, units: [unit('curl')] })), 204)
+  t.equal(await post(JSON.stringify({ everyMs: 60_000, units: [replica('curl')] })), 204)
   const own = signed('carol', { at: clock.wallMs(), everyMs: 60_000 })
   t.equal(await post(JSON.stringify(envelopeToJson(own.envelope))), 204)
   t.equal(await post('unit=curl'), 400)
@@ -229,7 +229,8 @@ await t.test('an edge batches many units, watches them, and repeats what was los
     relay,
   })
   const reader = { person: null, notCounted: () => null }
-  const many = (from: number) => Array.from({ length: 400 }, (_one, at) => unit(`u-${from + at}`))
+  const many = (from: number) =>
+    Array.from({ length: 400 }, (_one, at) => replica(`u-${from + at}`))
   for (const from of [0, 400]) {
     await edge.plain({ everyMs: 1000, units: many(from) }, { reader, isLocal: true })
   }
@@ -244,7 +245,7 @@ await t.test('an edge batches many units, watches them, and repeats what was los
     return atOnce(a.units()).every(({ problem }) => problem?.kind === 'silent')
   })
   await edge.signed(
-    signed('bob', { relays: 1, units: [unit('far', { person: 'alice' })] }).envelope,
+    signed('bob', { relays: 1, units: [replica('far', { person: 'alice' })] }).envelope,
   )
   t.match(
     atOnce(a.units()).at(-1),
@@ -256,18 +257,21 @@ await t.test('an edge batches many units, watches them, and repeats what was los
 await t.test('a report may reach each limit, and not exceed it', async (t) => {
   const { a } = twoNodes()
   const sender = { reader: { person: 'bob', notCounted: () => null }, isLocal: false }
-  const send = (units: readonly UnitReport[]) => a.intake.plain({ everyMs: 1000, units }, sender)
-  const failing = (why: string) => [unit('u', { problem: { kind: 'failing', revision, why } })]
-  const sized: readonly (readonly [number, (size: number) => readonly UnitReport[]])[] = [
-    [limits.reportUnitsMax, (length) => Array.from({ length }, () => unit('u'))],
-    [present.revision() + revisionsAheadMax, (ahead) => [unit('u', { revision: ahead })]],
-    [limits.readerTextMax, (size) => [unit('u'.repeat(size))]],
-    [limits.reportReadsMax, (length) => [unit('u', { reads: Array.from({ length }, () => '/') })]],
+  const send = (units: readonly ReplicaReport[]) => a.intake.plain({ everyMs: 1000, units }, sender)
+  const failing = (why: string) => [replica('u', { problem: { kind: 'failing', revision, why } })]
+  const sized: readonly (readonly [number, (size: number) => readonly ReplicaReport[]])[] = [
+    [limits.reportUnitsMax, (length) => Array.from({ length }, () => replica('u'))],
+    [present.revision() + revisionsAheadMax, (ahead) => [replica('u', { revision: ahead })]],
+    [limits.readerTextMax, (size) => [replica('u'.repeat(size))]],
+    [
+      limits.reportReadsMax,
+      (length) => [replica('u', { reads: Array.from({ length }, () => '/') })],
+    ],
     [limits.reportWhyBytesMax, (size) => failing('x'.repeat(size))],
   ]
-  for (const [max, unitsOf] of sized) {
-    await t.resolves(send(unitsOf(max)))
-    await t.rejects(send(unitsOf(max + 1)), { code: 'BODY_INVALID' })
+  for (const [max, replicasOf] of sized) {
+    await t.resolves(send(replicasOf(max)))
+    await t.rejects(send(replicasOf(max + 1)), { code: 'BODY_INVALID' })
   }
   await t.resolves(send(failing(reasonOf('€'.repeat(500)))), 'a long reason is cut to fit')
 })
@@ -311,7 +315,7 @@ await t.test('a relay passes drift and its end on before its next heartbeat', as
   const counts: number[] = []
   for (const fields of [{}, {}, drifted, drifted, {}]) {
     nowMs += 10
-    relay.plain({ everyMs: 1000, units: [unit('u', fields)] }, null)
+    relay.plain({ everyMs: 1000, units: [replica('u', fields)] }, null)
     await relay.tick()
     counts.push(sent)
   }

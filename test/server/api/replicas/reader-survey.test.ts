@@ -5,8 +5,8 @@ import {
   describeReaders,
   selectFindings,
 } from '../../../../src/domain/cluster-health/reader-verdict.js'
-import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
-import { noUnits, Sightings } from '../../../../src/server/api/replicas/index.js'
+import type { KnownReplica } from '../../../../src/domain/rollouts/index.js'
+import { noReplicas, Sightings } from '../../../../src/server/api/replicas/index.js'
 import {
   behindMsMax,
   sightingMs,
@@ -27,7 +27,7 @@ harness.carry({ by: 'alice', set: { '/prod/shop/a': 1 } }, ['bob', 'carol'])
 const revision = harness.machine.reads.get('/prod/shop/a')?.modRevision ?? 0
 const { present } = new FakeCluster({ harness, size: 1 }).first
 
-const unit = (name: string, fields: Partial<KnownUnit> = {}): KnownUnit => ({
+const replica = (name: string, fields: Partial<KnownReplica> = {}): KnownReplica => ({
   unit: name,
   person: 'shop',
   signer: 'shop',
@@ -41,9 +41,13 @@ const unit = (name: string, fields: Partial<KnownUnit> = {}): KnownUnit => ({
 })
 
 function setup() {
-  const state = { nowMs: 0, units: [] as KnownUnit[], changes: harness.machine.reads.deliveries() }
+  const state = {
+    nowMs: 0,
+    units: [] as KnownReplica[],
+    changes: harness.machine.reads.deliveries(),
+  }
   const fleet = {
-    ...noUnits,
+    ...noReplicas,
     units: () => mapInSteps(state.units, (one) => one),
     deliveries: () => state.changes,
   }
@@ -66,9 +70,9 @@ await t.test(
   (t) => {
     const { state, after } = setup()
     const problem = { kind: 'refused', revision: 2, since: 0, why: 'quotes a value' } as const
-    state.units = Array.from({ length: 10_000 }, (_, n) => unit(`u${n}`, { problem }))
+    state.units = Array.from({ length: 10_000 }, (_, n) => replica(`u${n}`, { problem }))
     state.units.push(
-      unit('vault', { person: 'bank', signer: 'relay', reads: ['/prod/bank/'], problem }),
+      replica('vault', { person: 'bank', signer: 'relay', reads: ['/prod/bank/'], problem }),
     )
     const common = { kind: 'refusing', revision: 2, isFault: true }
     t.strictSame(after(0), [
@@ -76,10 +80,10 @@ await t.test(
       { ...common, person: 'shop', name: 'u0', units: 10_000 },
     ])
     state.units = [
-      unit('cured'),
-      unit('ended', { heardAt: -61_000, problem }),
-      unit('gone', { presence: 'left', problem }),
-      unit('dead', { problem: { ...problem, kind: 'silent' } }),
+      replica('cured'),
+      replica('ended', { heardAt: -61_000, problem }),
+      replica('gone', { presence: 'left', problem }),
+      replica('dead', { problem: { ...problem, kind: 'silent' } }),
     ]
     t.same(after(0), [])
     t.end()
@@ -89,18 +93,18 @@ await t.test(
 await t.test('units that take a change in turns are not stuck, and the one that stays is', (t) => {
   const { state, after } = setup()
   state.units = ['a', 'b', 'c'].map((name) =>
-    unit(name, { revision: 1, readMode: { kind: 'library', hasIdentity: false } }),
+    replica(name, { revision: 1, readMode: { kind: 'library', hasIdentity: false } }),
   )
   t.same(after(0), [])
   for (const [at, name] of ['a', 'b'].entries()) {
-    state.units[at] = unit(name)
+    state.units[at] = replica(name)
     t.same(after(behindMsMax), [])
   }
   t.same(after(behindMsMax - 1), [])
   t.match(after(1), [{ kind: 'behind', name: 'c', revision: 1, units: 1, isFault: true }])
   state.changes = []
   t.equal(after(behindMsMax).length, 1, 'also when the change is no longer among the latest')
-  state.units[2] = unit('c')
+  state.units[2] = replica('c')
   t.same(after(0), [])
   t.end()
 })
@@ -108,7 +112,7 @@ await t.test('units that take a change in turns are not stuck, and the one that 
 await t.test('units behind stopped turns are named at once, in a note', async (t) => {
   const { state, after } = setup()
   const turn = { state: 'waiting', revision: 2, isStopped: true } as const
-  state.units = ['a', 'b'].map((name) => unit(name, { revision: 1, isRestartDue: true, turn }))
+  state.units = ['a', 'b'].map((name) => replica(name, { revision: 1, isRestartDue: true, turn }))
   t.match(after(0), [{ kind: 'stopped', revision: 1, units: 2, isFault: false }])
   t.match(describeReaders(after(behindMsMax)).suspicion, [{ text: 'have harmed another replica' }])
 })
@@ -116,7 +120,7 @@ await t.test('units behind stopped turns are named at once, in a note', async (t
 await t.test('units that a restore would harm are a fault, with advice of its own', async (t) => {
   const { state, after } = setup()
   const turn = { state: 'waiting', revision: 1_000_000_000, isStopped: true } as const
-  state.units = [unit('a', { isRestartDue: true, turn })]
+  state.units = [replica('a', { isRestartDue: true, turn })]
   t.match(describeReaders(after(0)).fault, [
     { kind: 'reader-unrestored', detail: 'Propose the lost values again' },
   ])
@@ -125,9 +129,9 @@ await t.test('units that a restore would harm are a fault, with advice of its ow
 await t.test('a unit that restarts late on purpose fails no check', async (t) => {
   const { state, after } = setup()
   state.units = [
-    unit('due', { revision: 1, isRestartDue: true }),
-    unit('signalled', { revision: 1, isOnlySignalled: true }),
-    unit('older', { revision: 1 }),
+    replica('due', { revision: 1, isRestartDue: true }),
+    replica('signalled', { revision: 1, isOnlySignalled: true }),
+    replica('older', { revision: 1 }),
   ]
   after(0)
   t.match(after(behindMsMax), [{ name: 'older', units: 1, isFault: false }])

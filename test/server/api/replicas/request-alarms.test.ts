@@ -6,10 +6,10 @@ import { requestCountsText } from '../../../../src/domain/rollouts/index.js'
 import { healthReasonText } from '../../../../src/domain/services/index.js'
 import { getService } from '../../../../src/server/api/replicas/index.js'
 import { warnedChange } from '../../../../src/server/api/review-warnings/index.js'
-import { ofUnwellUnits } from '../../../../src/server/node/notifications/events/units.js'
+import { ofUnwellReplicas } from '../../../../src/server/node/notifications/events/units.js'
 import { unwellPatienceMs } from '../../../../src/server/node/notifications/limits.js'
 import { plainText } from '../../../../src/server/node/notifications/phrase.js'
-import { noticeSources, publicAdoption } from '../../../../src/server/start/notice-sources.js'
+import { notificationSources, publicAdoption } from '../../../../src/server/start/notice-sources.js'
 import { IncidentScene } from '../../../support/incident-scene.js'
 import { emergency } from '../../../support/state-machine/emergencies.js'
 import { stages } from '../../../support/state-machine/tallies.js'
@@ -17,10 +17,10 @@ import { stages } from '../../../support/state-machine/tallies.js'
 /** Each replica answers ten requests a second, of which this many fail. */
 async function serve(scene: IncidentScene, seconds: number, errors = 0): Promise<void> {
   for (let second = 0; second < seconds; second++) {
-    for (const [name, unit] of scene.units) {
-      const sum = unit.requests ?? { total: 0, errors: 0 }
+    for (const [name, replica] of scene.units) {
+      const sum = replica.requests ?? { total: 0, errors: 0 }
       const requests = { total: sum.total + 10, errors: sum.errors + errors }
-      scene.units.set(name, { ...unit, requests })
+      scene.units.set(name, { ...replica, requests })
     }
     await scene.pass(1)
   }
@@ -76,8 +76,14 @@ await t.test('failing requests are trouble although no replica fails', async (t)
   t.ok(scene.survey.unwellForMs(changeId) >= unwellPatienceMs, 'a notification is due')
   const adoption = await publicAdoption(reads, scene.fleet, changeId)
   const adoptions = new Map([[changeId, adoption]])
-  const scan = { reads, adoptions, sources: noticeSources, nowMs: scene.now, isNew: () => true }
-  const [notice] = ofUnwellUnits(scan, scene.survey.ongoing[0]!)
+  const scan = {
+    reads,
+    adoptions,
+    sources: notificationSources,
+    nowMs: scene.now,
+    isNew: () => true,
+  }
+  const [notice] = ofUnwellReplicas(scan, scene.survey.ongoing[0]!)
   const sentence = plainText(notice!.sentence)
   t.match(sentence, 'has more failed requests than before, and is still active.')
   t.match(sentence, requestCountsText(adoption!.requests![0]!))

@@ -2,10 +2,10 @@
 import t from 'tap'
 import { unwrittenEnd } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
-import type { KnownUnit, Turn, TurnQuestion } from '../../../../src/domain/rollouts/index.js'
+import type { KnownReplica, Turn, TurnQuestion } from '../../../../src/domain/rollouts/index.js'
 import type { DeliveredChange } from '../../../../src/domain/queries/index.js'
 import { TurnQueues } from '../../../../src/server/api/replicas/restart-turns.js'
-import { inTurn, listed, trouble, unit } from '../../../domain/rollouts/fleet.js'
+import { inTurn, listed, trouble, replica } from '../../../domain/rollouts/fleet.js'
 
 function changeAt(index: number, fields: Partial<DeliveredChange> = {}): DeliveredChange {
   const changeId = String(index).padStart(32, '0')
@@ -28,7 +28,7 @@ function changeAt(index: number, fields: Partial<DeliveredChange> = {}): Deliver
 const change = changeAt(10)
 const undone = changeAt(10, { rollback: { index: 20, at: 0, paths: ['/prod/a'] } })
 
-const kinds = (old: number, next: number): Readonly<Record<string, Partial<KnownUnit>>> => ({
+const kinds = (old: number, next: number): Readonly<Record<string, Partial<KnownReplica>>> => ({
   waits: { revision: old, ...inTurn('waiting', next) },
   takes: { revision: old, ...inTurn('taking', next) },
   idles: { revision: old },
@@ -54,13 +54,13 @@ const kinds = (old: number, next: number): Readonly<Record<string, Partial<Known
 
 function ask(
   changes: readonly DeliveredChange[],
-  units: readonly KnownUnit[],
+  replicas: readonly KnownReplica[],
   question: Partial<TurnQuestion>,
   revision = 100,
 ): Promise<Turn> {
   const queues = new TurnQueues({
     fleet: {
-      units: () => listed(units),
+      units: () => listed(replicas),
       isComplete: () => true,
       listensSince: () => 0,
       deliveries: () => changes,
@@ -86,7 +86,7 @@ function ask(
   return queues.turn({ ...usual, ...question })
 }
 
-/** Returns the answers to the units that wait. */
+/** Returns the answers to the replicas that wait. */
 async function answers(
   changes: readonly DeliveredChange[],
   fleet: string,
@@ -94,10 +94,10 @@ async function answers(
 ): Promise<string> {
   const fields = changes.includes(undone) ? kinds(10, 20) : kinds(5, 10)
   const words = fleet.split(' ')
-  const units = words.map((word, at) => unit(`shop-${at}`, fields[word]))
-  const asking = units.filter((_unit, at) => words[at] === 'waits')
+  const replicas = words.map((word, at) => replica(`shop-${at}`, fields[word]))
+  const asking = replicas.filter((_replica, at) => words[at] === 'waits')
   const turns = await Promise.all(
-    asking.map((one) => ask(changes, units, { unit: one.unit, ...question })),
+    asking.map((one) => ask(changes, replicas, { unit: one.unit, ...question })),
   )
   return turns.map(({ state }) => state).join(' ')
 }
@@ -194,11 +194,11 @@ await t.test(
       question = {},
       changes: readonly DeliveredChange[] = [],
     ): Promise<string> => {
-      const units = fleet.split(' ').map((word, at) => unit(`shop-${at}`, fields[word]))
+      const replicas = fleet.split(' ').map((word, at) => replica(`shop-${at}`, fields[word]))
       const asked = { revision: restoredAt, waitedMs: 5000, ...question }
-      const turns = units
+      const turns = replicas
         .filter(({ turn }) => turn?.state === 'waiting')
-        .map((one) => ask(changes, units, { ...asked, unit: one.unit }, restoredAt + 50))
+        .map((one) => ask(changes, replicas, { ...asked, unit: one.unit }, restoredAt + 50))
       return (await Promise.all(turns)).map(({ state }) => state).join(' ')
     }
     t.equal(await after('waits waits waits'), 'go wait wait')
@@ -249,8 +249,10 @@ await t.test(
   async (t) => {
     const ended = changeAt(10, { rollback: { index: 20, at: 0, paths: ['/prod/a'], isEnd: true } })
     const after = async (one: DeliveredChange, first: string): Promise<string> => {
-      const units = ['waits', first].map((word, at) => unit(`shop-${at}`, kinds(10, 20)[word]))
-      return (await ask([one], units, {})).state
+      const replicas = ['waits', first].map((word, at) =>
+        replica(`shop-${at}`, kinds(10, 20)[word]),
+      )
+      return (await ask([one], replicas, {})).state
     }
     t.same(
       [await after(undone, 'fresh'), await after(ended, 'fresh'), await after(ended, 'harmed')],
@@ -260,10 +262,12 @@ await t.test(
 )
 
 await t.test('units that were deployed after a failure take a rollback in turns', async (t) => {
-  const units = [0, 1, 2].map((at) =>
-    unit(`shop-${at}`, { ...kinds(10, 20)['waits'], isSettling: true }),
+  const replicas = [0, 1, 2].map((at) =>
+    replica(`shop-${at}`, { ...kinds(10, 20)['waits'], isSettling: true }),
   )
-  const turns = await Promise.all(units.map((one) => ask([undone], units, { unit: one.unit })))
+  const turns = await Promise.all(
+    replicas.map((one) => ask([undone], replicas, { unit: one.unit })),
+  )
   t.same(
     turns.map(({ state }) => state),
     ['go', 'wait', 'wait'],
@@ -274,20 +278,20 @@ await t.test(
   'a unit that has failed past a stop is not freed before its next report',
   async (t) => {
     const past = { ...trouble('failing', 30, 0), revision: 5, ...inTurn('taking', 30) }
-    const units = [unit('shop-0', past), unit('shop-1', kinds(5, 10)['harmed'])]
-    t.match(await ask([change], units, {}), { state: 'wait' })
+    const replicas = [replica('shop-0', past), replica('shop-1', kinds(5, 10)['harmed'])]
+    t.match(await ask([change], replicas, {}), { state: 'wait' })
   },
 )
 
 await t.test('a unit that has given one change up takes turns with the next', async (t) => {
   const refusing = { ...trouble('refused', 10, 0), revision: 5, skipped: [10] }
-  const units = [
-    unit('shop-0', refusing),
-    unit('shop-1', refusing),
-    unit('shop-2', { revision: 5 }),
+  const replicas = [
+    replica('shop-0', refusing),
+    replica('shop-1', refusing),
+    replica('shop-2', { revision: 5 }),
   ]
   const changes = [change, changeAt(30, { paths: ['/prod/b'] })]
-  const turns = await Promise.all(units.map((one) => ask(changes, units, { unit: one.unit })))
+  const turns = await Promise.all(replicas.map((one) => ask(changes, replicas, { unit: one.unit })))
   t.same(
     turns.map(({ state }) => state),
     ['go', 'wait', 'stopped'],
@@ -317,11 +321,11 @@ await t.test('a delivery that units offer to take alone has turns of its own', a
     ['harm stops it too', 'broken hit offers', [undefined]],
   ] as const) {
     const words = fleet.split(' ')
-    const units = words.map((word, at) => unit(`shop-${at}`, fields[word]))
+    const replicas = words.map((word, at) => replica(`shop-${at}`, fields[word]))
     const changes = [change, changeAt(30, { paths: ['/prod/b'] })]
-    const asking = units.filter((_unit, at) => words[at] === 'offers')
+    const asking = replicas.filter((_replica, at) => words[at] === 'offers')
     const turns = await Promise.all(
-      asking.map((one) => ask(changes, units, { unit: one.unit, waitedMs: hour })),
+      asking.map((one) => ask(changes, replicas, { unit: one.unit, waitedMs: hour })),
     )
     t.same(
       turns.map(({ passes }) => passes),
@@ -333,12 +337,12 @@ await t.test('a delivery that units offer to take alone has turns of its own', a
 
 await t.test('an end that wrote nothing passes a stop on one unit at a time', async (t) => {
   const offers = { turn: { state: 'waiting', revision: 10, alone: [unwrittenEnd] } } as const
-  const passing = async (other: Partial<KnownUnit>, waitedMs = hour): Promise<string[]> => {
+  const passing = async (other: Partial<KnownReplica>, waitedMs = hour): Promise<string[]> => {
     const fields = [offers, offers, trouble('failing', 10, 0), other]
-    const units = fields.map((one, at) => unit(`shop-${at}`, one))
+    const replicas = fields.map((one, at) => replica(`shop-${at}`, one))
     const names = ['shop-0', 'shop-1']
     const turns = await Promise.all(
-      names.map((name) => ask([change], units, { unit: name, waitedMs })),
+      names.map((name) => ask([change], replicas, { unit: name, waitedMs })),
     )
     return names.filter((_name, at) => turns[at]?.passes === unwrittenEnd)
   }
@@ -351,7 +355,7 @@ await t.test('an end that wrote nothing passes a stop on one unit at a time', as
 })
 
 await t.test('a new unit learns what its replicas leave out, however old that is', async (t) => {
-  const leaving = (gap: string): Partial<KnownUnit> => ({
+  const leaving = (gap: string): Partial<KnownReplica> => ({
     revision: 12,
     problem: { kind: 'refused', revision: 10, since: 0 },
     [gap]: [10],
@@ -365,11 +369,11 @@ await t.test('a new unit learns what its replicas leave out, however old that is
     ['not from a false relay', [{ ...rejects, signer: 'liar' }], [[], []]],
     ['not from a reader of other paths', [{ ...rejects, reads: ['/'] }], [[], []]],
   ] as const) {
-    const units = fleet.map((fields, at) => unit(`shop-${at}`, fields))
-    const { rejected, heldBack } = await ask([], units, { unit: 'new', running: 0, revision: 0 })
+    const replicas = fleet.map((fields, at) => replica(`shop-${at}`, fields))
+    const { rejected, heldBack } = await ask([], replicas, { unit: 'new', running: 0, revision: 0 })
     t.same([rejected, heldBack], expected, what)
   }
-  const outsider = unit('guess', { ...rejects, person: 'outsider' })
+  const outsider = replica('guess', { ...rejects, person: 'outsider' })
   const told = await ask([], [outsider], { person: 'outsider', running: 0, revision: 0 })
   t.same(told.rejected, [], 'a guess shows no change of restricted paths')
 })

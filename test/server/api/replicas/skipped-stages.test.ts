@@ -1,11 +1,11 @@
-/** A node keeps the stages of first values, and of paths without a service, that running units read. */
+/** A node keeps the stages of first values, and of paths without a service, that running replicas read. */
 import t from 'tap'
 import { atOnce } from '../../../../src/base/steps.js'
-import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
+import type { KnownReplica } from '../../../../src/domain/rollouts/index.js'
 import { SkippedStagesCheck } from '../../../../src/server/api/replicas/skipped-stages.js'
 import { withCheck } from '../../../../src/server/api/replicas/submit-checks.js'
 import type { Command } from '../../../../src/core/state-machine/index.js'
-import { listed, unit } from '../../../domain/rollouts/fleet.js'
+import { listed, replica } from '../../../domain/rollouts/fleet.js'
 import { AuditHarness } from '../../../support/state-machine/audit-harness.js'
 import { minute, type StateMachineHarness } from '../../../support/state-machine/harness.js'
 import {
@@ -18,16 +18,16 @@ import { staged, usualHarness } from '../../../support/state-machine/usual-envir
 
 const first = { by: 'alice', set: { '/prod/shop/a': 1 } }
 
-function nodeWith(units: readonly KnownUnit[], rules = withRollouts()) {
+function nodeWith(replicas: readonly KnownReplica[], rules = withRollouts()) {
   const harness = new AuditHarness(rules, 16)
   harness.tick(minute)
   harness.carry(joiningShop(harness), approvers)
-  return nodeOf(harness, units)
+  return nodeOf(harness, replicas)
 }
 
-function nodeOf(harness: StateMachineHarness, units: readonly KnownUnit[]) {
+function nodeOf(harness: StateMachineHarness, replicas: readonly KnownReplica[]) {
   const check = new SkippedStagesCheck(
-    { units: () => listed(units), hasUnits: () => units.length > 0 },
+    { units: () => listed(replicas), hasUnits: () => replicas.length > 0 },
     harness.machine.reads,
   )
   const submitted: Command[] = []
@@ -47,7 +47,7 @@ const accepted = { kind: 'accepted' }
 
 await t.test('only a unit that runs and reads them keeps their stages', async (t) => {
   const own = { reads: ['/prod/shop/'] }
-  const rows: readonly (readonly [Partial<KnownUnit>, object])[] = [
+  const rows: readonly (readonly [Partial<KnownReplica>, object])[] = [
     [{}, refused],
     [own, refused],
     [{ presence: 'unreporting', revision: 0 }, refused],
@@ -58,40 +58,40 @@ await t.test('only a unit that runs and reads them keeps their stages', async (t
     [{ reads: ['/prod/web/'] }, accepted],
   ]
   for (const [fields, expected] of rows)
-    t.match(await nodeWith([unit('one', fields)]).send(), expected, JSON.stringify(fields))
-  t.match(await nodeWith([unit('one')], withRollouts({})).send(), accepted, 'no rule has stages')
+    t.match(await nodeWith([replica('one', fields)]).send(), expected, JSON.stringify(fields))
+  t.match(await nodeWith([replica('one')], withRollouts({})).send(), accepted, 'no rule has stages')
 })
 
 await t.test('a running unit keeps the stages of a path that no service reads', async (t) => {
   const unread = { by: 'alice', set: { '/live/mail/a': 1 } }
   const mail = { person: 'reporter', reads: ['/live/mail/'] }
-  const rows: readonly (readonly [Partial<KnownUnit>, object])[] = [
+  const rows: readonly (readonly [Partial<KnownReplica>, object])[] = [
     [mail, refused],
     [{ ...mail, presence: 'unreporting', revision: 0 }, refused],
     [{ ...mail, presence: 'left' }, accepted],
     [{ ...mail, reads: ['/live/web/'] }, accepted],
   ]
   for (const [fields, expected] of rows) {
-    const { harness, send } = nodeOf(usualHarness(staged), [unit('one', fields)])
+    const { harness, send } = nodeOf(usualHarness(staged), [replica('one', fields)])
     t.match(await send(harness.proposeCommand(unread)), expected, JSON.stringify(fields))
   }
 
-  const units: KnownUnit[] = []
-  const { harness, check } = nodeOf(usualHarness(staged), units)
+  const replicas: KnownReplica[] = []
+  const { harness, check } = nodeOf(usualHarness(staged), replicas)
   const { command, changeId } = harness.propose(unread)
   const warnings = () => atOnce(check.warningsAbout(command, harness.change(changeId)))
   t.same(warnings(), [])
-  units.push(unit('one', mail))
+  replicas.push(replica('one', mail))
   t.match(warnings(), [/running replicas read them/], 'one that starts later brings a warning')
 })
 
 await t.test('a unit that starts later brings a warning, and refuses no retry', async (t) => {
-  const units: KnownUnit[] = []
-  const { harness, check, send } = nodeWith(units)
+  const replicas: KnownReplica[] = []
+  const { harness, check, send } = nodeWith(replicas)
   const { command, changeId } = harness.propose(first)
   const warnings = () => atOnce(check.warningsAbout(command, harness.change(changeId)))
   t.same(warnings(), [])
-  units.push(unit('one'))
+  replicas.push(replica('one'))
   t.match(warnings(), [/running replicas read them/])
   t.match(await send(command), accepted)
   t.match(await send(harness.proposeCommand({ ...first, stages })), accepted)

@@ -1,12 +1,12 @@
-/** What the status port tells of one incident: of a real state machine, with signals that are made up. */
+/** What the status port tells of one incident: of a real state machine, with metrics that are made up. */
 import t, { type Test } from 'tap'
 import { isReached } from '../../../../src/core/approval/delivery.js'
-import type { SignalFacts, SignalsPort } from '../../../../src/server/node/ports/index.js'
+import type { MetricFacts, MetricsPort } from '../../../../src/server/node/ports/index.js'
 import type { Sample } from '../../../../src/domain/incidents/index.js'
 import type { SourceFacts } from '../../../../src/server/node/ports/status.js'
 import type {
   IncidentAnswer,
-  IncidentSignals,
+  IncidentMetrics,
 } from '../../../../src/server/api/status-port/index.js'
 import { incidentBeforeMs, seriesShownMax } from '../../../../src/server/api/status-port/limits.js'
 import { createStatusServer } from '../../../../src/server/api/status-port/server.js'
@@ -14,7 +14,7 @@ import type { AuditHarness } from '../../../support/state-machine/audit-harness.
 import {
   startRollout,
   stagedHarness,
-  units,
+  replicas,
 } from '../../../support/state-machine/staged-changes.js'
 import {
   badChange,
@@ -34,7 +34,7 @@ const source: SourceFacts = {
   units: null,
 }
 
-const errors: SignalFacts = {
+const errors: MetricFacts = {
   name: 'errors',
   unit: '1/s',
   direction: 'up',
@@ -45,7 +45,7 @@ const errors: SignalFacts = {
   sources: [source],
 }
 
-function serverOf(t: Test, harness: StateMachineHarness, signals?: Partial<SignalsPort>) {
+function serverOf(t: Test, harness: StateMachineHarness, metrics?: Partial<MetricsPort>) {
   const node = new FakeNode()
   node.read = (_consistency, query) =>
     Promise.resolve({ value: query(harness.machine.reads), revision: 7 })
@@ -53,7 +53,7 @@ function serverOf(t: Test, harness: StateMachineHarness, signals?: Partial<Signa
     node,
     listen: '127.0.0.1:0',
     wallMs: () => harness.machine.logTime,
-    ...(signals && { signals: { list: () => [errors], ...signals } as SignalsPort }),
+    ...(metrics && { signals: { list: () => [errors], ...metrics } as MetricsPort }),
   })
   t.teardown(() => server.close())
   return server
@@ -102,12 +102,12 @@ await t.test('the signals around it, with what else went live', async (t) => {
   const many = { ...errors, name: 'latency', sources: Array.from({ length: 20 }, () => source) }
   const server = serverOf(t, harness, {
     list: () => [many, errors, { ...errors, name: 'other' }],
-    samplesOf: (_signal, _source, from, to) => {
+    samplesOf: (_metric, _source, from, to) => {
       asked.push([from, to])
       return samples
     },
   })
-  const around = (await server.inject(`/incidents/${changeId}/signals`)).json<IncidentSignals>()
+  const around = (await server.inject(`/incidents/${changeId}/signals`)).json<IncidentMetrics>()
   t.match(around, {
     nodeId: 'node-1',
     to: harness.machine.logTime,
@@ -136,14 +136,16 @@ await t.test('units that have the change beside those that have not', async (t) 
   harness.askRollback('dave', changeId)
   const { plan = [], moves = [] } = harness.change(changeId).rollout ?? {}
   t.ok(plan.length > 1 && moves.length === 1)
-  const values = new Map(units.map((unit) => [unit.unit, isReached(plan, 0, seed, unit) ? 9 : 1]))
-  const readers = new Map(units.map((unit) => [unit.unit, unit]))
+  const values = new Map(
+    replicas.map((replica) => [replica.unit, isReached(plan, 0, seed, replica) ? 9 : 1]),
+  )
+  const readers = new Map(replicas.map((replica) => [replica.unit, replica]))
   const server = serverOf(t, harness, {
-    list: () => [{ ...errors, sources: [{ ...source, units: units.length }] }],
+    list: () => [{ ...errors, sources: [{ ...source, units: replicas.length }] }],
     samplesOf: () => [],
     roundsOf: () => [{ at, values }],
-    readerOf: (_signal, _source, unit) => readers.get(unit),
+    readerOf: (_metric, _source, unit) => readers.get(unit),
   })
-  const around = (await server.inject(`/incidents/${changeId}/signals`)).json<IncidentSignals>()
+  const around = (await server.inject(`/incidents/${changeId}/signals`)).json<IncidentMetrics>()
   t.same(around.signals[0]?.sources[0]?.units, { times: [at], withChange: [9], others: [1] })
 })

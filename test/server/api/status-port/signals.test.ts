@@ -2,13 +2,13 @@ import { gzipSync } from 'node:zlib'
 import t, { type Test } from 'tap'
 import type { FastifyInstance } from 'fastify'
 import { CountersignError } from '../../../../src/base/errors.js'
-import type { SignalFacts, SignalsPort } from '../../../../src/server/node/ports/index.js'
+import type { MetricFacts, MetricsPort } from '../../../../src/server/node/ports/index.js'
 import { exportBytesMax } from '../../../../src/server/api/status-port/limits.js'
 import { createStatusServer } from '../../../../src/server/api/status-port/server.js'
 import { FakeNode } from '../../../support/fake-admin-node.js'
 
 const missing = { state: 'missing', last: null, ageMs: null, problem: null, units: null } as const
-const facts: SignalFacts = {
+const facts: MetricFacts = {
   name: 'errors',
   unit: '1/s',
   direction: 'up',
@@ -32,7 +32,7 @@ const facts: SignalFacts = {
 
 function setup(t: Test): { readonly server: FastifyInstance; readonly taken: string[] } {
   const taken: string[] = []
-  const signals: Pick<SignalsPort, 'list' | 'exporter'> = {
+  const metrics: Pick<MetricsPort, 'list' | 'exporter'> = {
     list: () => [
       facts,
       { ...facts, name: 'latency', state: 'missing', failing: true, blindSince: 7, sources: [] },
@@ -51,7 +51,7 @@ function setup(t: Test): { readonly server: FastifyInstance; readonly taken: str
   const server = createStatusServer({
     node: new FakeNode(),
     listen: '127.0.0.1:0',
-    signals: signals as SignalsPort,
+    signals: metrics as MetricsPort,
     response: {
       facts: () => ({
         mode: 'act',

@@ -10,9 +10,9 @@ import {
 } from '../../../../src/server/api/status-port/limits.js'
 import { createStatusServer } from '../../../../src/server/api/status-port/server.js'
 import type { Steps } from '../../../../src/base/steps.js'
-import type { SignalsPort } from '../../../../src/server/node/ports/index.js'
+import type { MetricsPort } from '../../../../src/server/node/ports/index.js'
 import { FakeNode } from '../../../support/fake-admin-node.js'
-import { fakeSignals } from '../../../support/fake-signals.js'
+import { fakeMetrics } from '../../../support/fake-signals.js'
 import { AuditHarness, quorum } from '../../../support/state-machine/audit-harness.js'
 import {
   day,
@@ -29,7 +29,7 @@ const stages = [
   { share: 100, bake: '20m' },
 ]
 
-function setup(t: Test, signals?: SignalsPort) {
+function setup(t: Test, signals?: MetricsPort) {
   const document = policy(rule('all', ['/deployments/**']))
   const policies = [{ name: 'deployments', document }]
   const bake = { for: '15m', overlap: 'allow' } as const
@@ -177,8 +177,8 @@ await t.test('samples and node failures are those of the period, bad signals fir
   const names = Array.from({ length: timelineSeriesMax + 1 }, (_, n) => `signal-${n}`)
   const samples = [10, 20, 30, 40].map((at) => ({ at, value: at === 30 ? Number.NaN : at }))
   const last = names.at(-1) ?? ''
-  const signals = names.map((name) => ({ name, samples, ...(name === last && { badSince: 20 }) }))
-  const { node, get } = setup(t, fakeSignals(signals))
+  const metrics = names.map((name) => ({ name, samples, ...(name === last && { badSince: 20 }) }))
+  const { node, get } = setup(t, fakeMetrics(metrics))
   node.failures = [
     { node: 'node-2', from: 1, until: 5, symptoms: ['silent'] },
     { node: 'node-3', from: 2, until: null, symptoms: ['silent'] },

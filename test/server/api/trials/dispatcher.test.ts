@@ -42,8 +42,8 @@ function startNode(scene = newScene(), leads?: () => boolean) {
       (await ask(...given)).due.map(({ reason }) => reason),
     runner: (changeId: string) => view(changeId).trials?.at(-1)?.runner,
     /** Resolves once the call waits for news. */
-    async waiting(unit: string): Promise<{ answer: Promise<LeaseAnswer>; hangUp: () => void }> {
-      const answer = ask(unit, { known: (await ask(unit)).version })
+    async waiting(replica: string): Promise<{ answer: Promise<LeaseAnswer>; hangUp: () => void }> {
+      const answer = ask(replica, { known: (await ask(replica)).version })
       const count = hangUps.length
       while (hangUps.length === count) await nextIteration()
       return { answer, hangUp: () => hangUps[count]?.() }
@@ -297,12 +297,12 @@ await t.test(
 await t.test('10,000 units of 500 services ask fewer than 300 times a second', async (t) => {
   let nowMs = 0
   const leases = new Leases(() => nowMs)
-  const units = Array.from({ length: 10_000 }, (_, at) => ({ at, nextMs: 0 }))
+  const replicas = Array.from({ length: 10_000 }, (_, at) => ({ at, nextMs: 0 }))
   let asked = 0
   for (; nowMs < 660_000; nowMs += 1000) {
-    for (const unit of units.filter(({ nextMs }) => nextMs <= nowMs)) {
-      const { askAgainMs } = leases.ask(`s${unit.at % 500}`, `u${unit.at}`, web)
-      unit.nextMs = nowMs + (askAgainMs || longPollMs)
+    for (const replica of replicas.filter(({ nextMs }) => nextMs <= nowMs)) {
+      const { askAgainMs } = leases.ask(`s${replica.at % 500}`, `u${replica.at}`, web)
+      replica.nextMs = nowMs + (askAgainMs || longPollMs)
       if (nowMs >= 60_000) asked += 1
     }
   }

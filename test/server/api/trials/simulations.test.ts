@@ -201,11 +201,11 @@ await t.test('10,000 replicas ask seldom, and one takes over if the first ends',
   for (; nowMs < hourMs + leaseMs + 2 * samplerRestMs.gap; nowMs += 2000) {
     if (nowMs === hourMs) t.strictSame([...holders], [0])
     if (nowMs === hourMs) dueAt[0] = Infinity
-    for (const [unit, atMs] of dueAt.entries()) {
+    for (const [replica, atMs] of dueAt.entries()) {
       if (atMs > nowMs) continue
-      const answer = samplers.ask('shop', `u${unit}`, folders)
-      if (typeof answer !== 'number') holders.add(unit)
-      dueAt[unit] = nowMs + (typeof answer === 'number' ? answer : longPollMs)
+      const answer = samplers.ask('shop', `u${replica}`, folders)
+      if (typeof answer !== 'number') holders.add(replica)
+      dueAt[replica] = nowMs + (typeof answer === 'number' ? answer : longPollMs)
       if (nowMs > hourMs / 2) calls += 1
     }
   }

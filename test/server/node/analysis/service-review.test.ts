@@ -20,7 +20,7 @@ import {
 import { ServiceReview } from '../../../../src/server/node/analysis/services/service-review.js'
 import {
   performDryRun,
-  type DryRun,
+  type ServiceDryRun,
 } from '../../../../src/server/node/analysis/services/dry-run.js'
 import type { WatchMode } from '../../../../src/server/node/ports/index.js'
 import { partIds } from '../../../../src/core/approval/change-parts.js'
@@ -89,7 +89,7 @@ function cluster(mode?: ReadMode, prod: Partial<Rule> = {}, level = 15) {
   carry(put({ db_host: 'a' }))
   const clock = new ManualClock()
   const watching: WatchMode[] = []
-  const aside: DryRun[] = []
+  const aside: ServiceDryRun[] = []
   const review = new ServiceReview({
     machine: harness.machine,
     clock,

@@ -4,7 +4,7 @@ import t from 'tap'
 import {
   readsOfDefaultPrefixes,
   type ReadMode,
-  type UnitReport,
+  type ReplicaReport,
 } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
 import { noPauses } from '../../../../src/base/time-slices.js'
@@ -96,7 +96,11 @@ function cluster(prefixes: readonly string[], mode?: ReadMode) {
     log: { warn: (fields: unknown) => void t.fail('the review failed', { fields }) },
     watchModes: () => [],
   })
-  const hear = (how: ReadMode, reads: readonly string[], more: Partial<UnitReport> = {}): void => {
+  const hear = (
+    how: ReadMode,
+    reads: readonly string[],
+    more: Partial<ReplicaReport> = {},
+  ): void => {
     const units = [{ unit: 'u', reads, revision: 1, readMode: how, ...more }]
     const head = { v: 1, clusterId: '', source: '', at: 0, everyMs: 2000 } as const
     review.hear({ ...head, person: 'shop', keyId: signerOf('shop').keyId, units })

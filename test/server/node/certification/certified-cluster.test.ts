@@ -8,7 +8,7 @@ import {
   type CheckpointReport,
 } from '../../../../src/core/audit/index.js'
 import type { GenesisNode } from '../../../../src/core/approval/index.js'
-import type { ClusterNode } from '../../../../src/server/node/cluster-node.js'
+import type { ServingNode } from '../../../../src/server/node/cluster-node.js'
 import {
   decodePublicKey,
   encodeVerifierKey,
@@ -187,13 +187,13 @@ function isCertified(cluster: InProcessCluster): boolean {
   return sizes.size === 1 && audits.every((audit) => audit?.certified?.size === audit!.size - 1)
 }
 
-function certifiedSize(node: ClusterNode): number {
+function certifiedSize(node: ServingNode): number {
   return node.status().audit?.certified?.size ?? 0
 }
 
 function verdictFor(
   cluster: InProcessCluster,
-  node: ClusterNode,
+  node: ServingNode,
   nodes: readonly GenesisNode[],
   quorum: number,
   logs = nodes,

@@ -8,7 +8,7 @@ import {
 } from '../../../../src/core/audit/index.js'
 import type { AuditFacts } from '../../../../src/core/state-machine/index.js'
 import {
-  Cosigner,
+  NodeCosigner,
   keysOf,
   logKeysOf,
 } from '../../../../src/server/node/certification/cosignatures.js'
@@ -38,8 +38,8 @@ class Fixture {
   async start(
     disk: MemorySignedTreeDisk,
     change: { readonly keys?: AuditKeys; readonly store?: SignedTreeStore } = {},
-  ): Promise<Cosigner> {
-    return new Cosigner({
+  ): Promise<NodeCosigner> {
+    return new NodeCosigner({
       nodeId: 'a',
       keys: change.keys ?? keys.get('a') ?? null,
       machine: { audit: () => this.facts },

@@ -5,7 +5,7 @@ import {
   checkCheckpoint,
   parseCheckpoint,
   parseTrustPolicy,
-  type Verdict,
+  type ProofVerdict,
 } from '../../../../src/core/audit/index.js'
 import type { WitnessLink } from '../../../../src/server/node/certification/witness-link.js'
 import {
@@ -20,7 +20,7 @@ import { WitnessClients, ClusterImage, realWitness } from './witnessed-cluster.j
 const minute = 60_000
 
 /** By the policy "a majority of the nodes, and the external witness". */
-function verdictFor(image: ClusterImage, note: string | null, witness: WitnessLink): Verdict {
+function verdictFor(image: ClusterImage, note: string | null, witness: WitnessLink): ProofVerdict {
   const { origin = '', keys = [] } = image.audit() ?? {}
   const vkey = (type: 1 | 4, key: Uint8Array, name: string) =>
     encodeVerifierKey(verifierKey(name, type, key))

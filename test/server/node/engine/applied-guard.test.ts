@@ -6,7 +6,7 @@ import {
   logIndex,
   term,
   type Entry,
-  type Output,
+  type RaftOutput,
 } from '../../../../src/core/raft/index.js'
 
 const entry = (index: number): Entry => ({
@@ -22,7 +22,10 @@ const nothing: Checked = { persist: null, apply: [], restore: null }
 
 function cut(after: number): Checked {
   const persist = { truncateAfter: logIndex(after), entries: [entry(after + 1)] }
-  return { ...nothing, persist: { ...persist, hardState: null } as unknown as Output['persist'] }
+  return {
+    ...nothing,
+    persist: { ...persist, hardState: null } as unknown as RaftOutput['persist'],
+  }
 }
 
 await t.test('a cut behind what is applied passes', async (t) => {

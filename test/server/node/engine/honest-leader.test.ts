@@ -1,7 +1,7 @@
 // @integration
 /** Whatever is on its way through the log, an honest leader appends nothing that counts as forged. */
 import t from 'tap'
-import type { ClusterNode } from '../../../../src/server/node/cluster-node.js'
+import type { ServingNode } from '../../../../src/server/node/cluster-node.js'
 import { generateSigner } from '../../../../src/core/signing/key-file.js'
 import { composePropose, sign } from '../../../../src/client/api/index.js'
 import type { LogStore } from '../../../../src/server/storage/index.js'
@@ -34,7 +34,7 @@ class Setup {
   }
 
   /** Retries at the current leader until one answers, because a busy machine causes elections. */
-  async ask<Answer>(call: (leader: ClusterNode) => Promise<Answer>): Promise<Answer> {
+  async ask<Answer>(call: (leader: ServingNode) => Promise<Answer>): Promise<Answer> {
     for (;;) {
       const answer = await call(await this.anyLeader()).catch(() => null)
       if (answer !== null) return answer
@@ -43,7 +43,7 @@ class Setup {
   }
 
   /** Also one that has not committed anything yet. */
-  async anyLeader(): Promise<ClusterNode> {
+  async anyLeader(): Promise<ServingNode> {
     for (;;) {
       const find = () => [...this.cluster.running.values()].find(leads)
       await until(() => find() !== undefined)
@@ -65,7 +65,7 @@ class Setup {
   }
 }
 
-const leads = (node: ClusterNode): boolean => node.status().raft.role === 'leader'
+const leads = (node: ServingNode): boolean => node.status().raft.role === 'leader'
 
 await t.test('a stranger that writes to a leader in its first moment forges nothing', async (t) => {
   const setup = new Setup()

@@ -7,7 +7,7 @@ import {
   origin,
   Raft,
   type Entry,
-  type Output,
+  type RaftOutput,
   type ReplyMessage,
   type SnapshotMeta,
   term,
@@ -56,7 +56,7 @@ class TrioNode {
   readonly core: Raft
   readonly drive: RaftLoop
   readonly applied: string[] = []
-  readonly outputs: Output[] = []
+  readonly outputs: RaftOutput[] = []
   failure: unknown = null
   #dead = false
 
@@ -161,13 +161,13 @@ await t.test('three nodes elect, commit, survive the leader, and catch up', asyn
 /** A core that answers each event with the outputs of a script, and notes what it was told. */
 class ScriptedCore {
   readonly told: string[] = []
-  readonly script: Partial<Output>[] = []
+  readonly script: Partial<RaftOutput>[] = []
 
   step(event: { readonly kind: string; readonly token?: number }): void {
     this.told.push(event.kind === 'persisted' ? `persisted ${String(event.token)}` : event.kind)
   }
 
-  takeOutput(): Output | null {
+  takeOutput(): RaftOutput | null {
     const next = this.script.shift()
     if (next === undefined) return null
     return {
@@ -218,7 +218,7 @@ function scripted(): {
   sent: string[]
   failures: unknown[]
   drive: RaftLoop
-  feed: (output: Partial<Output>) => Promise<void>
+  feed: (output: Partial<RaftOutput>) => Promise<void>
 } {
   const core = new ScriptedCore()
   const store = new HeldStore()
@@ -241,7 +241,7 @@ function scripted(): {
     report: () => undefined,
     failed: (thrown) => failures.push(thrown),
   })
-  const feed = async (output: Partial<Output>): Promise<void> => {
+  const feed = async (output: Partial<RaftOutput>): Promise<void> => {
     core.script.push(output)
     drive.push({ kind: 'tick', ticks: 1 })
     await iterations()
@@ -266,7 +266,7 @@ const write = (
     install?: SnapshotMeta
     purgeTo?: number
   } = {},
-): Partial<Output> => ({
+): Partial<RaftOutput> => ({
   persist: {
     token,
     hardState:

@@ -1,5 +1,5 @@
 // @integration
-/** A change that goes out in stages, as ten units on three nodes get it. */
+/** A change that goes out in stages, as ten replicas on three nodes get it. */
 import t from 'tap'
 import type { Reader, Stage } from '../../../../src/core/approval/index.js'
 import { isReached } from '../../../../src/core/approval/delivery.js'
@@ -34,7 +34,10 @@ function tenOf<Unit extends { readonly reader: Reader }>(
   seed: string,
 ): readonly Unit[] {
   const isFirst = ({ reader }: Unit): boolean => isReached(stages, 0, seed, reader)
-  return [...all.filter(isFirst).slice(0, 3), ...all.filter((unit) => !isFirst(unit)).slice(0, 7)]
+  return [
+    ...all.filter(isFirst).slice(0, 3),
+    ...all.filter((replica) => !isFirst(replica)).slice(0, 7),
+  ]
 }
 
 await t.test(
@@ -77,11 +80,11 @@ await t.test(
     await submit(await cluster.approve('bob', changeId, leader))
     const { index } = await submit(await cluster.approve('carol', changeId, leader))
     const { value: delivered } = await leader.read('local', (reads) => reads.delivered(changeId))
-    const units = tenOf(watching, delivered?.delivery.seed ?? '')
-    const told = () => units.map(({ got }) => got.length)
+    const replicas = tenOf(watching, delivered?.delivery.seed ?? '')
+    const told = () => replicas.map(({ got }) => got.length)
     const reading = () =>
       Promise.all(
-        units.map(async ({ reader, node }) => {
+        replicas.map(async ({ reader, node }) => {
           const { value } = await node.read('local', (reads) => reads.get('/prod/pool', reader))
           return value?.modRevision
         }),
@@ -106,14 +109,14 @@ await t.test(
     await until(() => told().every((times) => times > 0) && allAgree(cluster))
     t.same(
       told(),
-      Array.from(units, () => 1),
+      Array.from(replicas, () => 1),
     )
     t.same(
       await reading(),
-      Array.from(units, () => index),
+      Array.from(replicas, () => index),
     )
-    for (const { got } of units) t.match(got, [{ changeId, written: [{ modRevision: index }] }])
-    const revisions = units.map(({ got }) => got[0]?.revision ?? 0)
+    for (const { got } of replicas) t.match(got, [{ changeId, written: [{ modRevision: index }] }])
+    const revisions = replicas.map(({ got }) => got[0]?.revision ?? 0)
     t.same(revisions.slice(0, 3), [index, index, index])
     const [later = 0] = revisions.slice(3)
     t.ok(later > index && revisions.slice(3).every((revision) => revision === later))

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { pino } from 'pino'
-import { Handover } from '../../../../src/server/node/health/elections.js'
+import { LeaderHandover } from '../../../../src/server/node/health/elections.js'
 import type { Event, RaftStatus } from '../../../../src/core/raft/index.js'
 import { logIndex } from '../../../../src/core/raft/index.js'
 import type { NodeHealth } from '../../../../src/domain/incidents/index.js'
@@ -19,7 +19,7 @@ function watched() {
     leader: 'a',
     asked: [] as (string | null)[],
     isolated: [] as readonly string[],
-    handover: null as Handover | null,
+    handover: null as LeaderHandover | null,
     examine: (all: readonly NodeHealth[], seconds = 1) => {
       for (let at = 0; at < seconds; at += 1) {
         harness.nowMs += 1_000
@@ -28,7 +28,7 @@ function watched() {
     },
   }
   const peer = (id: string) => ({ id, matchIndex: logIndex(9) }) as RaftStatus['peers'][number]
-  harness.handover = new Handover({
+  harness.handover = new LeaderHandover({
     nodeId: 'a',
     raft: () => ({
       leader: harness.leader,

@@ -4,7 +4,7 @@ import { makeDeliveryCheck, type Reader, type Stage } from '../../../../src/core
 import { isReached } from '../../../../src/core/approval/delivery.js'
 import type { LiveChange } from '../../../../src/domain/queries/incidents/suspects.js'
 import type { SelectionView, StageMove } from '../../../../src/domain/queries/views.js'
-import type { SignalFacts } from '../../../../src/server/node/ports/index.js'
+import type { MetricFacts } from '../../../../src/server/node/ports/index.js'
 import { CanaryWatch } from '../../../../src/server/node/incidents/signal-watches.js'
 import type { Round } from '../../../../src/domain/incidents/index.js'
 import { noise } from '../../../domain/incidents/signals.js'
@@ -17,10 +17,10 @@ const stages: readonly Stage[] = [
   { share: 50, bake: '5m' },
   { share: 100, bake: '5m' },
 ]
-const units = Array.from({ length: 40 }, (_, n) => `unit-${n}`)
+const replicas = Array.from({ length: 40 }, (_, n) => `unit-${n}`)
 const has = (unit: string, upTo: number): boolean => isReached(stages, upTo, changeId, { unit })
 
-const signal: SignalFacts = {
+const metric: MetricFacts = {
   name: 'errors',
   unit: '1/s',
   direction: 'up',
@@ -36,16 +36,16 @@ const signal: SignalFacts = {
       problem: null,
       last: null,
       ageMs: 0,
-      units: units.length,
+      units: replicas.length,
     },
   ],
 }
 
-/** A look every second, after a sample of every unit; `null`: the unit is silent. */
+/** A look every second, after a sample of every replica; `null`: the replica is silent. */
 class Fleet {
   readonly watch: CanaryWatch
-  /** What each unit has beside its noise. */
-  harm: (unit: string) => number | null = () => 0
+  /** What each replica has beside its noise. */
+  harm: (replica: string) => number | null = () => 0
   now = start
   readonly moves: StageMove[] = []
   selections?: SelectionView[]
@@ -54,9 +54,9 @@ class Fleet {
 
   constructor() {
     this.watch = new CanaryWatch({
-      roundsOf: (_signal, _source, after) =>
+      roundsOf: (_metric, _source, after) =>
         this.#rounds.filter(({ at }) => at > after).slice(-120),
-      readerOf: (_signal, _source, unit) => ({ unit }),
+      readerOf: (_metric, _source, unit) => ({ unit }),
     })
     this.pass(60)
   }
@@ -72,13 +72,13 @@ class Fleet {
     for (let after = 1; after <= seconds; after += 1) {
       this.now += second
       const values = new Map<string, number>()
-      for (const unit of units) {
-        const harm = this.harm(unit)
+      for (const replica of replicas) {
+        const harm = this.harm(replica)
         const noisy = 10 + this.#draw()
-        if (harm !== null) values.set(unit, noisy + harm)
+        if (harm !== null) values.set(replica, noisy + harm)
       }
       this.#rounds.push({ at: this.now, values })
-      const [bad] = this.watch.check(this.#changes(), [signal], this.now)
+      const [bad] = this.watch.check(this.#changes(), [metric], this.now)
       if (bad !== undefined) {
         return { after, why: bad.alert.why, isBlamed: (bad.byUnits?.culprit.score ?? 0) > 0 }
       }
@@ -110,7 +110,7 @@ class Fleet {
 
 await t.test('harm where the change is, and nowhere else', async (t) => {
   const fleet = new Fleet()
-  fleet.harm = (unit) => (has(unit, 0) && fleet.moves.length > 0 ? 30 : 0)
+  fleet.harm = (replica) => (has(replica, 0) && fleet.moves.length > 0 ? 30 : 0)
   fleet.begin(0)
   const found = fleet.pass(60)
   t.equal(found?.after, 41, 'the warm-up, and three samples that are ten seconds apart')
@@ -121,12 +121,12 @@ await t.test('harm where the change is, and nowhere else', async (t) => {
 
 await t.test('the units that the nodes have selected are compared, not the share', async (t) => {
   const fleet = new Fleet()
-  const selected = units.filter((unit) => !has(unit, 0)).slice(0, 4)
+  const selected = replicas.filter((replica) => !has(replica, 0)).slice(0, 4)
   fleet.selections = []
   fleet.begin(0)
   t.equal(fleet.pass(100), undefined, 'nobody has it yet')
   fleet.selections.push({ cutPpm: 0, units: selected, index: 2, at: fleet.now })
-  fleet.harm = (unit) => (selected.includes(unit) ? 30 : 0)
+  fleet.harm = (replica) => (selected.includes(replica) ? 30 : 0)
   t.match(fleet.pass(60), { why: /^prom: the 4 replicas with the change/, isBlamed: true })
 })
 
@@ -135,7 +135,7 @@ await t.test('a later stage is held against what was before the first one', asyn
   fleet.begin(0)
   t.equal(fleet.pass(200), undefined)
   fleet.begin(1)
-  fleet.harm = (unit) => (has(unit, 1) ? 30 : 0)
+  fleet.harm = (replica) => (has(replica, 1) ? 30 : 0)
   t.match(fleet.pass(60), { isBlamed: true })
 })
 
@@ -154,7 +154,7 @@ await t.test('silence of those that have it', async (t) => {
   const fleet = new Fleet()
   fleet.begin(0)
   t.equal(fleet.pass(5), undefined)
-  fleet.harm = (unit) => (has(unit, 0) ? null : 0)
+  fleet.harm = (replica) => (has(replica, 0) ? null : 0)
   t.match(fleet.pass(5), { after: 3, why: /stopped reporting/, isBlamed: true })
 })
 
@@ -162,26 +162,26 @@ await t.test('silence that most of the others share is not the change', async (t
   const fleet = new Fleet()
   fleet.begin(0)
   t.equal(fleet.pass(5), undefined)
-  const spared = units.filter((unit) => !has(unit, 0)).slice(0, 5)
-  fleet.harm = (unit) => (spared.includes(unit) ? 0 : null)
+  const spared = replicas.filter((replica) => !has(replica, 0)).slice(0, 5)
+  fleet.harm = (replica) => (spared.includes(replica) ? 0 : null)
   t.equal(fleet.pass(20), undefined)
 })
 
 await t.test('one of two sources does not decide alone while the other warms up', async (t) => {
-  const [prom] = signal.sources
+  const [prom] = metric.sources
   const rounds = (isSilent: boolean): Round[] =>
     Array.from({ length: 65 }, (_, n) => {
-      const heard = units.filter((unit) => !(isSilent && n >= 62 && has(unit, 0)))
-      return { at: start + n * second, values: new Map(heard.map((unit) => [unit, 1])) }
+      const heard = replicas.filter((replica) => !(isSilent && n >= 62 && has(replica, 0)))
+      return { at: start + n * second, values: new Map(heard.map((replica) => [replica, 1])) }
     })
   const watch = new CanaryWatch({
-    roundsOf: (_signal, source, after) => rounds(source === 'probe').filter(({ at }) => at > after),
-    readerOf: (_signal, _source, unit) => ({ unit }),
+    roundsOf: (_metric, source, after) => rounds(source === 'probe').filter(({ at }) => at > after),
+    readerOf: (_metric, _source, unit) => ({ unit }),
   })
   const at = start + 59 * second
   const rollout = { stages, moves: [{ stage: 0, at, index: 1 }] }
   const change = { changeId, contentDigest: '', title: '', paths: [], mayFreeze: true }
-  const both = { ...signal, sources: ['prom', 'probe'].map((id) => ({ ...prom!, id })) }
+  const both = { ...metric, sources: ['prom', 'probe'].map((id) => ({ ...prom!, id })) }
   t.same(
     watch.check([{ ...change, at, triggers: ['errors'], rollout }], [both], at + 5 * second),
     [],
@@ -193,7 +193,7 @@ await t.test('the last stage leaves nobody to compare with', async (t) => {
   const fleet = new Fleet()
   fleet.begin(0)
   fleet.begin(2)
-  fleet.harm = (unit) => (has(unit, 0) ? 30 : 0)
+  fleet.harm = (replica) => (has(replica, 0) ? 30 : 0)
   t.equal(fleet.pass(20), undefined)
   t.same(fleet.watch.facts(), [])
 })
@@ -211,7 +211,7 @@ await t.test('who has it, when a stage chooses by labels', async (t) => {
   }
   const having = makeDeliveryCheck(
     { changeId, stages: byRegion, moves: [{ index: 1 }] },
-    (unit) => readers[unit],
+    (replica) => readers[replica],
   )
   t.same(['eu', 'us', 'mute', 'new'].map(having), [true, false, undefined, undefined])
 })
@@ -219,15 +219,15 @@ await t.test('who has it, when a stage chooses by labels', async (t) => {
 await t.test('of two changes that share units, the one that did it', async (t) => {
   const guilty = 'a'.repeat(32)
   const shared = 'b'.repeat(32)
-  // All units of the other change have the guilty one too.
-  const selected = { [guilty]: units.slice(0, 6), [shared]: units.slice(0, 4) }
-  const problems = (unit: string): boolean => units.indexOf(unit) < 6
+  // All replicas of the other change have the guilty one too.
+  const selected = { [guilty]: replicas.slice(0, 6), [shared]: replicas.slice(0, 4) }
+  const problems = (replica: string): boolean => replicas.indexOf(replica) < 6
   const draw = noise(5)
   const rounds = Array.from({ length: 120 }, (_, n): Round => {
-    const harm = (unit: string): number => (n >= 60 && problems(unit) ? 30 : 0)
+    const harm = (replica: string): number => (n >= 60 && problems(replica) ? 30 : 0)
     return {
       at: start + n * second,
-      values: new Map(units.map((unit) => [unit, 10 + draw() + harm(unit)])),
+      values: new Map(replicas.map((replica) => [replica, 10 + draw() + harm(replica)])),
     }
   })
   const begun = start + 59 * second
@@ -250,10 +250,10 @@ await t.test('of two changes that share units, the one that did it', async (t) =
     [shared, guilty],
   ]) {
     const watch = new CanaryWatch({
-      roundsOf: (_signal, _source, after) => rounds.filter(({ at }) => at > after),
-      readerOf: (_signal, _source, unit) => ({ unit }),
+      roundsOf: (_metric, _source, after) => rounds.filter(({ at }) => at > after),
+      readerOf: (_metric, _source, unit) => ({ unit }),
     })
-    const bad = watch.check(order.map(change), [signal], start + 120 * second)
+    const bad = watch.check(order.map(change), [metric], start + 120 * second)
     t.same(
       watch.facts().map(({ verdict }) => verdict),
       ['worse', 'worse'],
@@ -269,12 +269,12 @@ await t.test('of large fleets one signal after the other is begun, and none is l
   const many = Array.from({ length: 1000 }, (_, n) => `unit-${n}`)
   const rounds = Array.from({ length: 100 }, (_, n) => ({
     at: start + n * second,
-    values: new Map(many.map((unit) => [unit, n % 7])),
+    values: new Map(many.map((replica) => [replica, n % 7])),
   }))
   const now = start + rounds.length * second
   const watch = new CanaryWatch({
-    roundsOf: (_signal, _source, after) => rounds.filter(({ at }) => at > after),
-    readerOf: (_signal, _source, unit) => ({ unit }),
+    roundsOf: (_metric, _source, after) => rounds.filter(({ at }) => at > after),
+    readerOf: (_metric, _source, unit) => ({ unit }),
   })
   const names = ['errors', 'latency', 'timeouts']
   const change: LiveChange = {
@@ -287,9 +287,9 @@ await t.test('of large fleets one signal after the other is begun, and none is l
     mayFreeze: false,
     rollout: { stages, moves: [{ stage: 0, at: now, index: 1 }] },
   }
-  const signals = names.map((name) => ({ ...signal, name }))
+  const metrics = names.map((name) => ({ ...metric, name }))
   const begun = [1, 2, 3, 4].map((check) => {
-    watch.check([change], signals, now + check * second)
+    watch.check([change], metrics, now + check * second)
     return watch.facts().length
   })
   t.same(begun, [1, 2, 3, 3])

@@ -1,5 +1,5 @@
 /** The detectors of three nodes on one real state machine. The test supplies the samples and the time. */
-import type { DetectBody, Rule, Signal } from '../../../../src/core/approval/index.js'
+import type { DetectBody, Rule, Metric } from '../../../../src/core/approval/index.js'
 import { refusal } from '../../../../src/base/errors.js'
 import type { Applied, Command, MachineEvent } from '../../../../src/core/state-machine/index.js'
 import type {
@@ -8,7 +8,7 @@ import type {
   TakenSample,
 } from '../../../../src/server/node/ports/index.js'
 import { Responder } from '../../../../src/server/node/incidents/responder.js'
-import { factsOf, watchSignal } from '../../../../src/server/node/signals/feed.js'
+import { factsOf, watchMetric } from '../../../../src/server/node/signals/feed.js'
 import { messageDigest } from '../../../../src/core/signing/index.js'
 import {
   exampleAgent,
@@ -39,7 +39,7 @@ export const prod = {
   },
 } as const satisfies Partial<Rule>
 
-export const errors: Signal = {
+export const errors: Metric = {
   name: 'errors',
   unit: '1/s',
   direction: 'up',
@@ -62,7 +62,7 @@ class ObservedHarness extends StateMachineHarness {
 
 interface IncidentHarnessOptions extends HarnessOptions {
   readonly mode?: 'act' | 'watch'
-  readonly signal?: Signal
+  readonly signal?: Metric
   readonly running?: readonly string[]
 }
 
@@ -76,7 +76,7 @@ export class IncidentHarness {
   /** If set, every rollback is refused with a conflict, as after an emergency change of the same paths. */
   isClosed = false
   readonly #listeners = new Set<(taken: TakenSample) => void>()
-  readonly #watched: ReturnType<typeof watchSignal>
+  readonly #watched: ReturnType<typeof watchMetric>
 
   constructor({
     mode = 'act',
@@ -92,7 +92,7 @@ export class IncidentHarness {
     const groups = [group('detectors', nodes.map(detectorOf))]
     const genesis = { featureLevel: 6 }
     this.harness = new ObservedHarness({ humans, people, groups, prod, genesis, ...options })
-    this.#watched = watchSignal(signal, undefined, this.harness.now)
+    this.#watched = watchMetric(signal, undefined, this.harness.now)
     for (const nodeId of running) this.#run(nodeId, mode)
     this.pass(10, 0)
   }
@@ -124,9 +124,9 @@ export class IncidentHarness {
       },
       signals: {
         list: () => [factsOf(this.#watched, clock.wallMs())],
-        samplesOf: (_signal, _source, from, to) => feed?.between(from, to) ?? [],
-        roundsOf: (_signal, _source, after) => feed?.units?.after(after) ?? [],
-        readerOf: (_signal, _source, unit) => feed?.units?.reader(unit),
+        samplesOf: (_metric, _source, from, to) => feed?.between(from, to) ?? [],
+        roundsOf: (_metric, _source, after) => feed?.units?.after(after) ?? [],
+        readerOf: (_metric, _source, unit) => feed?.units?.reader(unit),
         onSample: (listener) => {
           this.#listeners.add(listener)
           return { close: () => this.#listeners.delete(listener) }
@@ -155,10 +155,10 @@ export class IncidentHarness {
   }
 
   /** Advances time with one sample per second and unit. */
-  passUnits(seconds: number, units: readonly string[], valueOf: (unit: string) => number): void {
+  passUnits(seconds: number, replicas: readonly string[], valueOf: (unit: string) => number): void {
     const rounds = this.#watched.feeds.get('prom')?.units
     this.#pass(seconds, () => {
-      const values = units.map((unit) => ({ reader: { unit }, value: valueOf(unit) }))
+      const values = replicas.map((unit) => ({ reader: { unit }, value: valueOf(unit) }))
       const round = { at: this.harness.now, units: values }
       rounds?.keep(round)
       return rounds?.total(round) ?? null

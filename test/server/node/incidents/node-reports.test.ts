@@ -3,7 +3,7 @@ import t from 'tap'
 import type { HealingView } from '../../../../src/domain/queries/incidents/healing-view.js'
 import {
   reportsOnNodes,
-  type Finding,
+  type HealerFinding,
   type NodeReportDraft,
 } from '../../../../src/server/node/incidents/healer.js'
 import type { NodeHealth, NodeSymptom } from '../../../../src/domain/incidents/node-health.js'
@@ -40,7 +40,7 @@ const apart = (node: string, more: Partial<HealingView['isolated'][number]> = {}
 
 interface Case extends Partial<Omit<HealingView, 'autopilot'>> {
   readonly health: readonly NodeHealth[]
-  readonly finding?: Partial<Finding>
+  readonly finding?: Partial<HealerFinding>
 }
 
 /** Nodes that the case does not name are healthy. */

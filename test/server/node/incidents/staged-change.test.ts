@@ -1,11 +1,11 @@
 // @integration
-/** A change goes out in stages over one real state machine, and detectors of three nodes watch the units. */
+/** A change goes out in stages over one real state machine, and detectors of three nodes watch the replicas. */
 import t from 'tap'
-import type { Signal, Stage } from '../../../../src/core/approval/index.js'
+import type { Metric, Stage } from '../../../../src/core/approval/index.js'
 import { noise } from '../../../domain/incidents/signals.js'
 import { errors, quorum, IncidentHarness } from './incident-harness.js'
 
-const byUnit: Signal = {
+const byReplica: Metric = {
   ...errors,
   sources: [
     {
@@ -15,20 +15,20 @@ const byUnit: Signal = {
       units: { total: 'sum', by: 'instance' },
     },
   ],
-  // The total of all units stays far below this threshold while only some are unhealthy.
+  // The total of all replicas stays far below this threshold while only some are unhealthy.
   threshold: { milli: 1_000_000, of: 2, samples: 3 },
 }
 
-const units = Array.from({ length: 40 }, (_, n) => `shop-${n}`)
+const replicas = Array.from({ length: 40 }, (_, n) => `shop-${n}`)
 const stages: readonly Stage[] = [
   { share: 10, bake: '1m' },
   { share: 50, bake: '1m' },
   { share: 100, bake: '5m' },
 ]
 
-/** Each unit reads the setting by its own name, and does as it says. */
+/** Each replica reads the setting by its own name, and does as it says. */
 class Shop {
-  readonly setup = new IncidentHarness({ signal: byUnit, genesis: { featureLevel: 16 } })
+  readonly setup = new IncidentHarness({ signal: byReplica, genesis: { featureLevel: 16 } })
   readonly #draw = noise(3)
   /** Something that has nothing to do with any change. */
   outage = 0
@@ -44,8 +44,8 @@ class Shop {
   }
 
   pass(seconds: number): void {
-    this.setup.passUnits(seconds, units, (unit) => {
-      const harm = this.setting(unit) === this.harmful ? 8 : 0
+    this.setup.passUnits(seconds, replicas, (replica) => {
+      const harm = this.setting(replica) === this.harmful ? 8 : 0
       return 2 + this.#draw() / 5 + harm + this.outage * Math.exp(this.#draw())
     })
   }
@@ -56,7 +56,7 @@ class Shop {
   }
 
   having(value: string): number {
-    return units.filter((unit) => this.setting(unit) === value).length
+    return replicas.filter((replica) => this.setting(replica) === value).length
   }
 }
 
@@ -64,7 +64,7 @@ await t.test('what harms the first units goes back before the others have it', (
   const shop = new Shop()
   const changeId = shop.goOut('bad')
   const reached = shop.having('bad')
-  t.ok(reached > 0 && reached < units.length / 4, `${reached} of ${units.length}`)
+  t.ok(reached > 0 && reached < replicas.length / 4, `${reached} of ${replicas.length}`)
   shop.pass(40)
   t.equal(shop.setup.harness.state(changeId), 'ACTIVE', 'the warm-up and two samples')
   shop.pass(3)
@@ -78,7 +78,7 @@ await t.test('a good change reaches everybody', (t) => {
   const shop = new Shop()
   const changeId = shop.goOut('good')
   shop.pass(150)
-  t.equal(shop.having('good'), units.length)
+  t.equal(shop.having('good'), replicas.length)
   t.same([shop.setup.harness.state(changeId), shop.setup.said(changeId)], ['ACTIVE', []])
   t.end()
 })

@@ -1,6 +1,6 @@
 /** For how long a node counts as copied, whatever happens to the clock meanwhile. */
 import t from 'tap'
-import { Copies } from '../../../../src/server/node/membership/identity-watch.js'
+import { IdentityCopies } from '../../../../src/server/node/membership/identity-watch.js'
 import { ManualClock } from '../../../support/manual-clock.js'
 
 const minute = 60_000
@@ -15,7 +15,10 @@ for (const [name, skewMs] of [
   await t.test(`a copy is remembered for five minutes by a clock that is ${name}`, (t) => {
     const clock = new ManualClock()
     const said: unknown[] = []
-    const copies = new Copies({ clock, log: { error: (facts: unknown) => said.push(facts) } })
+    const copies = new IdentityCopies({
+      clock,
+      log: { error: (facts: unknown) => said.push(facts) },
+    })
     copies.seen(copy)
     clock.skewMs = skewMs
     clock.pass(4 * minute)

@@ -2,13 +2,13 @@
 import t, { type Test } from 'tap'
 import { pino, type Logger } from 'pino'
 import { DeliveredMarks, markOf } from '../../../../src/server/node/notifications/delivered.js'
-import { Delivery } from '../../../../src/server/node/notifications/delivery.js'
-import type { Notice } from '../../../../src/server/node/notifications/notice.js'
+import { NotificationDelivery } from '../../../../src/server/node/notifications/delivery.js'
+import type { Notification } from '../../../../src/server/node/notifications/notice.js'
 import type { PeerNotices } from '../../../../src/server/node/ports/index.js'
 import {
-  commentNoticesMax,
+  commentNotificationsMax,
   commentWindowMs,
-  noticesWaitingMax,
+  notificationsWaitingMax,
 } from '../../../../src/server/node/notifications/limits.js'
 import { webhookAt, type Webhook } from '../../../../src/server/node/notifications/webhook.js'
 import { ManualClock, startMs } from '../../../support/manual-clock.js'
@@ -20,12 +20,12 @@ function optionsOn(clock: ManualClock) {
   return { marks, leads: () => true, identity: 'hook', channel: null, bodyOf: () => '{}' }
 }
 
-function noticeOf(id: string, at: number): Notice {
+function notificationOf(id: string, at: number): Notification {
   return { id, type: 'incident.open', at, clusterName: '', sentence: [], data: {}, to: [] }
 }
 
 /** A webhook of which the test says when it answers, and what. */
-function stage(more: Partial<ConstructorParameters<typeof Delivery>[0]> = {}) {
+function stage(more: Partial<ConstructorParameters<typeof NotificationDelivery>[0]> = {}) {
   const clock = new ManualClock()
   const sent: string[] = []
   let fail: () => void = () => undefined
@@ -36,7 +36,7 @@ function stage(more: Partial<ConstructorParameters<typeof Delivery>[0]> = {}) {
         reject(new Error('no'))
       }
     })
-  const delivery = new Delivery({
+  const delivery = new NotificationDelivery({
     ...optionsOn(clock),
     webhook: { name: 'hook', send },
     types: new Set(['incident.open'] as const),
@@ -46,7 +46,7 @@ function stage(more: Partial<ConstructorParameters<typeof Delivery>[0]> = {}) {
     ...more,
   })
   const offer = (id: string) => {
-    delivery.offer(noticeOf(id, clock.wallMs()))
+    delivery.offer(notificationOf(id, clock.wallMs()))
   }
   const failed = async () => {
     fail()
@@ -70,8 +70,8 @@ await t.test('what is new goes before what has failed already', async (t) => {
 await t.test('no more wait than there is room for, and only those that are wanted', (t) => {
   const { delivery, offer } = stage()
   t.notOk(delivery.wants('a', 'approval.wanted'))
-  for (let n = 0; n < noticesWaitingMax + 5; n++) offer(String(n))
-  t.equal(delivery.facts.waiting, noticesWaitingMax)
+  for (let n = 0; n < notificationsWaitingMax + 5; n++) offer(String(n))
+  t.equal(delivery.facts.waiting, notificationsWaitingMax)
   t.notOk(delivery.wants('more', 'incident.open'))
   t.end()
 })
@@ -89,8 +89,8 @@ await t.test('a deposed leader leaves its queue to the next', async (t) => {
 await t.test('a channel gets only the changes whose rules name it', (t) => {
   const { clock, sent, delivery } = stage({ channel: 'payments' })
   const about = (id: string, channels: readonly string[]) =>
-    ({ ...noticeOf(id, clock.wallMs()), change: { channels } }) as Notice
-  delivery.offer(noticeOf('node', clock.wallMs()))
+    ({ ...notificationOf(id, clock.wallMs()), change: { channels } }) as Notification
+  delivery.offer(notificationOf('node', clock.wallMs()))
   delivery.offer(about('other', ['search']))
   delivery.offer(about('named', ['search', 'payments']))
   t.same([sent, delivery.facts.waiting], [['named'], 1])
@@ -101,13 +101,13 @@ await t.test('a channel gets only the changes whose rules name it', (t) => {
 await t.test('one person cannot flood a webhook with comments', (t) => {
   const { clock, delivery } = stage()
   const comment = (id: string, commenter: string, laterMs = 0): void => {
-    delivery.offer({ ...noticeOf(id, clock.wallMs() + laterMs), commenter })
+    delivery.offer({ ...notificationOf(id, clock.wallMs() + laterMs), commenter })
   }
   for (let n = 0; n < 50; n++) comment(String(n), 'bob')
-  t.equal(delivery.facts.waiting, commentNoticesMax)
+  t.equal(delivery.facts.waiting, commentNotificationsMax)
   comment('other', 'carol')
   comment('later', 'bob', commentWindowMs)
-  t.equal(delivery.facts.waiting, commentNoticesMax + 2)
+  t.equal(delivery.facts.waiting, commentNotificationsMax + 2)
   t.end()
 })
 
@@ -147,12 +147,12 @@ async function answered(t: Test, answers: readonly (readonly [number, string?])[
   })
   const real = webhookAt('hook', hook.url, secret)
   let request: Promise<unknown> = Promise.resolve()
-  const send: Webhook['send'] = (...notice) => {
-    const sent = real.send(...notice)
+  const send: Webhook['send'] = (...notification) => {
+    const sent = real.send(...notification)
     request = sent.catch(() => undefined)
     return sent
   }
-  const delivery = new Delivery({
+  const delivery = new NotificationDelivery({
     ...optionsOn(clock),
     webhook: { name: 'hook', send },
     types: null,
@@ -171,7 +171,7 @@ async function answered(t: Test, answers: readonly (readonly [number, string?])[
     return hook.received.length
   }
   const offer = (id: string) => {
-    delivery.offer(noticeOf(id, clock.wallMs()))
+    delivery.offer(notificationOf(id, clock.wallMs()))
     return pass(0)
   }
   return { clock, lines, delivery, pass, offer, hook }

@@ -13,8 +13,11 @@ import {
 } from '../../../../src/client/api/index.js'
 import type { NodeConfig } from '../../../../src/server/node/config/index.js'
 import { configuredWebhooks } from '../../../../src/server/node/notifications/configured-webhooks.js'
-import { commentNoticesOfChangeMax } from '../../../../src/server/node/notifications/limits.js'
-import type { Notice, NoticeType } from '../../../../src/server/node/notifications/notice.js'
+import { commentNotificationsOfChangeMax } from '../../../../src/server/node/notifications/limits.js'
+import type {
+  Notification,
+  NotificationType,
+} from '../../../../src/server/node/notifications/notice.js'
 import { plainText } from '../../../../src/server/node/notifications/phrase.js'
 import { deploymentsRule, hotfixPolicy } from '../../../../src/tasks/provisioning/index.js'
 import { encodeDetached } from '../../../../src/core/signing/index.js'
@@ -22,7 +25,7 @@ import { chatMock, chats, readChat, type Chat } from '../../../support/chat-mock
 import { AuditHarness } from '../../../support/state-machine/audit-harness.js'
 import { activeEmergency, harnessOf } from '../../../support/state-machine/emergencies.js'
 import { day, hour, minute, signerOf } from '../../../support/state-machine/harness.js'
-import { noticesOf } from './scan.js'
+import { notificationsOf } from './scan.js'
 import '../../../support/property-seed.js'
 
 type Entry = Partial<NodeConfig['webhooks'][number]>
@@ -45,8 +48,8 @@ async function hookOf(entry: Entry, advertise: object = { page }, status = '127.
   return hook
 }
 
-async function dataOf(entry: Entry, notice: Notice): Promise<Record<string, unknown>> {
-  const body = (await hookOf({ ...json, ...entry })).bodyOf(notice)
+async function dataOf(entry: Entry, notification: Notification): Promise<Record<string, unknown>> {
+  const body = (await hookOf({ ...json, ...entry })).bodyOf(notification)
   return (JSON.parse(body) as { data: Record<string, unknown> }).data
 }
 
@@ -68,10 +71,10 @@ function opened(title = 'Wait longer') {
     const { envelope, detached } = sign(composed, signer)
     harness.submit(envelope, detached)
   }
-  const last = (type: NoticeType): Notice => {
-    const notice = noticesOf(harness, type).at(-1)
-    if (notice === undefined) throw new Error(`no ${type}`)
-    return notice
+  const last = (type: NotificationType): Notification => {
+    const notification = notificationsOf(harness, type).at(-1)
+    if (notification === undefined) throw new Error(`no ${type}`)
+    return notification
   }
   return { harness, changeId, comment, last }
 }
@@ -84,26 +87,30 @@ await t.test(
     t.teardown(() => {
       mock.close()
     })
-    const notice = last('approval.wanted')
+    const notification = last('approval.wanted')
     for (const chat of chats) {
       const { webhook, bodyOf } = await hookOf({ ...inChat(chat), url: mock.url(chat) })
-      await webhook.send({ id: notice.id, body: bodyOf(notice) }, 0, new AbortController().signal)
+      await webhook.send(
+        { id: notification.id, body: bodyOf(notification) },
+        0,
+        new AbortController().signal,
+      )
       const { text, links, mentions } = mock.posted.at(-1) ?? {}
       t.match(text, /alice asks for approval of the change \w{8} "?Wait longer/)
       t.match(text, 'Difference: timeout_ms 1500 -> 2500\nPaths: /prod/timeout_ms\nRisk: no report')
       t.match(text, 'Needs: 2 approvals from operators (bob, carol)')
       t.same([links, mentions], [[`${page}#/changes/${changeId}`], [handles[chat].bob]], chat)
     }
-    t.same(notice.change?.channels, ['payments'])
+    t.same(notification.change?.channels, ['payments'])
   },
 )
 
 await t.test('the link falls back to the status address, and then to the command', async (t) => {
   const { changeId, last } = opened()
-  const notice = last('approval.wanted')
+  const notification = last('approval.wanted')
   const shown = async (status: string, client: string, url = 'https://chat.example/') => {
     const hook = await hookOf({ format: 'slack', url }, { client }, status)
-    const { links, text } = readChat('slack', hook.bodyOf(notice))
+    const { links, text } = readChat('slack', hook.bodyOf(notification))
     return links[0]?.replace(`#/changes/${changeId}`, '') ?? /^Run: (.*)/m.exec(text)?.[1]
   }
   const command = `countersign show ${changeId.slice(0, 8)}`
@@ -116,14 +123,14 @@ await t.test('the link falls back to the status address, and then to the command
 await t.test('every format shows values only on request', async (t) => {
   const { comment, last } = opened()
   comment('bob', 'Why 2500?')
-  const notice = last('change.commented')
+  const notification = last('change.commented')
   const values = /1500 ->|Why 2500/
-  t.notMatch((await hookOf(json)).bodyOf(notice), values)
-  const shown = await dataOf({ values: true }, notice)
+  t.notMatch((await hookOf(json)).bodyOf(notification), values)
+  const shown = await dataOf({ values: true }, notification)
   t.same([shown['difference'], shown['comment']], ['timeout_ms 1500 -> 2500', 'Why 2500?'])
   for (const chat of chats) {
     const { bodyOf } = await hookOf({ format: chat })
-    t.notMatch(readChat(chat, bodyOf(notice)).text, values)
+    t.notMatch(readChat(chat, bodyOf(notification)).text, values)
   }
 })
 
@@ -165,10 +172,10 @@ await t.test('people read what was found, and programs get the rating', async (t
   const { bytes } = encodeDetached({ tier: 'low', scorePpm: 0, basis }, '00'.repeat(16))
   const reports = [{ revision: 1, tier: 'low', counts: true, detached: [bytes] }]
   Object.assign(harness.machine.reads, { change: () => ({ ...view, reports }) })
-  const notice = last('approval.wanted')
-  t.equal((await dataOf({}, notice))['risk'], 'unknown')
+  const notification = last('approval.wanted')
+  t.equal((await dataOf({}, notification))['risk'], 'unknown')
   for (const entry of [json, ...chats.map(inChat)]) {
-    const body = (await hookOf(entry)).bodyOf(notice)
+    const body = (await hookOf(entry)).bodyOf(notification)
     t.match(body, 'no findings; no rule could evaluate 1 of its 2 paths')
   }
 })
@@ -179,9 +186,11 @@ await t.test('a secret is withheld without a report, also as the old value', asy
     const set = { '/prod/password': password }
     const { changeId } = harness.carry({ by: 'alice', set }, ['bob', 'carol'])
     harness.tick()
-    const notice = noticesOf(harness, 'change.active').find(({ id }) => id.includes(changeId))
-    assert(notice !== undefined)
-    return (await dataOf({ values: true }, notice))['difference']
+    const notification = notificationsOf(harness, 'change.active').find(({ id }) =>
+      id.includes(changeId),
+    )
+    assert(notification !== undefined)
+    return (await dataOf({ values: true }, notification))['difference']
   }
   t.equal(await differenceAfter('hunter-2'), null)
   t.equal(await differenceAfter('vault:shop/a'), null)
@@ -210,7 +219,7 @@ await t.test('of a sealed value no format has the ciphertext or the old value', 
 await t.test('question, answer, objection and revision each reach the other side', async (t) => {
   const { harness, changeId, comment, last } = opened()
   const { bodyOf } = await hookOf(inChat('slack'))
-  const check = (type: NoticeType, words: RegExp, handle: string): void => {
+  const check = (type: NotificationType, words: RegExp, handle: string): void => {
     const { text, mentions } = readChat('slack', bodyOf(last(type)))
     t.match(text, words)
     t.same(mentions, [handle])
@@ -223,24 +232,28 @@ await t.test('question, answer, objection and revision each reach the other side
   check('change.objected', /rejected by bob\. It stays open.*\nComment: because/, 'U0ALICE')
   harness.revoke('bob', changeId)
   harness.reject('bob', changeId)
-  t.equal(noticesOf(harness, 'change.objected').length, 1, 'once for each person and revision')
+  t.equal(
+    notificationsOf(harness, 'change.objected').length,
+    1,
+    'once for each person and revision',
+  )
   harness.revise(changeId, { by: 'alice', set: { '/prod/timeout_ms': 2000 } })
   check('approval.wanted', /alice has revised .* revision 2\.\n.* 1500 -> 2000/, 'U0BOB')
   for (let n = 0; n < 8; n++) comment('carol', `Remark ${n}`)
-  t.equal(noticesOf(harness, 'change.commented').length, 2 + commentNoticesOfChangeMax)
+  t.equal(notificationsOf(harness, 'change.commented').length, 2 + commentNotificationsOfChangeMax)
 })
 
 await t.test('those who can ratify are asked, and reminded before the rollback', (t) => {
   const harness = harnessOf()
   activeEmergency(harness)
   harness.tick()
-  const [wanted] = noticesOf(harness, 'ratification.wanted')
+  const [wanted] = notificationsOf(harness, 'ratification.wanted')
   t.same(wanted?.to, ['carol', 'dave', 'erin'])
   t.match(wanted?.change?.needed, { what: 'ratification', count: 2 })
   harness.tick(17 * hour)
-  t.same(noticesOf(harness, 'ratification.expiring'), [])
+  t.same(notificationsOf(harness, 'ratification.expiring'), [])
   harness.tick(hour)
-  const [reminder] = noticesOf(harness, 'ratification.expiring')
+  const [reminder] = notificationsOf(harness, 'ratification.expiring')
   t.same(reminder?.to, ['alice', 'carol', 'dave', 'erin'])
   t.end()
 })
@@ -249,8 +262,8 @@ await t.test('the notices of a hotfix say what its lapse does to pods', (t) => {
   const usual = deploymentsRule(2)
   const document = { format: 1, rules: [usual, ...(hotfixPolicy([usual])?.rules ?? [])] } as const
   const harness = new AuditHarness({ policies: [{ name: 'deployments', document }] }, 16)
-  const said = (type: NoticeType): string =>
-    plainText(noticesOf(harness, type).at(-1)?.sentence ?? [])
+  const said = (type: NotificationType): string =>
+    plainText(notificationsOf(harness, type).at(-1)?.sentence ?? [])
   const set = { [`/deployments/prod/shop/sha256-${'a'.repeat(64)}`]: {} }
   harness.tick(minute)
   harness.propose({ by: 'carol', set })
@@ -317,7 +330,7 @@ await t.test("users' text stays text in every format", async (t) => {
   let run = 0
   fc.assert(
     fc.property(texts, texts, texts, (title, said, value) => {
-      // A notice leaves out a value that looks like a secret, and then has a line less.
+      // A notification leaves out a value that looks like a secret, and then has a line less.
       fc.pre(!isSuspect({ path: '/prod/a', value }))
       const detached = [encodeDetached(said, '00'.repeat(16)).bytes]
       const comments = view.comments?.map((one) => ({ ...one, detached }))
@@ -325,15 +338,18 @@ await t.test("users' text stays text in every format", async (t) => {
         change: () => ({ ...view, title, comments, contentDigest: String(++run) }),
         firstWrites: () => ({ writes: [{ path: '/prod/a', after: { kind: 'value', value } }] }),
       })
-      const notice = last('change.commented')
+      const notification = last('change.commented')
       for (const [chat, { bodyOf }] of hooks) {
-        const [shown, expected] = [readChat(chat, bodyOf(notice)), readChat(chat, bodyOf(plain))]
+        const [shown, expected] = [
+          readChat(chat, bodyOf(notification)),
+          readChat(chat, bodyOf(plain)),
+        ]
         assert.deepEqual({ ...shown, text: '' }, { ...expected, text: '' })
         assert.equal(shown.text.split('\n').length, expected.text.split('\n').length)
         assert.doesNotMatch(shown.text, /[^\P{Cc}\n]|[\u202a-\u202e\u2066-\u2069\u2028\u2029]/u)
         assert.match(shown.text, /^Needs: 2 approvals/m)
       }
-      const { text } = JSON.parse(asJson.bodyOf(notice)) as { text: string }
+      const { text } = JSON.parse(asJson.bodyOf(notification)) as { text: string }
       assert.doesNotMatch(text, /[<@\p{Cc}\u202e]|\]\(/u)
     }),
     { numRuns: 200 },

@@ -1,12 +1,12 @@
 // @integration
-/** Notices from a real state machine to a real receiver; time is made by the test. */
+/** Notifications from a real state machine to a real receiver; time is made by the test. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { atOnce } from '../../../../src/base/steps.js'
 import { TimeSlices } from '../../../../src/base/time-slices.js'
 import { pino } from 'pino'
-import { unitReportsTrigger } from '../../../../src/core/approval/index.js'
+import { replicaReportsTrigger } from '../../../../src/core/approval/index.js'
 import { encodeDetached } from '../../../../src/core/signing/index.js'
 import { webhookEvents } from '../../../../src/server/node/config/schema.js'
 import { CountersignError } from '../../../../src/base/errors.js'
@@ -16,10 +16,13 @@ import {
 } from '../../../../src/server/node/notifications/notifier.js'
 import { reportsPatienceMs } from '../../../../src/server/node/notifications/limits.js'
 import { bodyOf } from '../../../../src/server/node/notifications/formats/formats.js'
-import type { NodeContact, NoticeType } from '../../../../src/server/node/notifications/notice.js'
-import { noUnits } from '../../../../src/server/api/replicas/index.js'
+import type {
+  NodeContact,
+  NotificationType,
+} from '../../../../src/server/node/notifications/notice.js'
+import { noReplicas } from '../../../../src/server/api/replicas/index.js'
 import { IncidentScene } from '../../../support/incident-scene.js'
-import { noticeSources } from '../../../../src/server/start/notice-sources.js'
+import { notificationSources } from '../../../../src/server/start/notice-sources.js'
 import { webhookAt, type Webhook } from '../../../../src/server/node/notifications/webhook.js'
 import type {
   AppliedListener,
@@ -40,7 +43,7 @@ import { straggler } from '../../../support/adoptions.js'
 import { json, minute, second } from '../../../support/state-machine/harness.js'
 import { ManualClock, startMs } from '../../../support/manual-clock.js'
 import { receiver, secret, type Received, type Receiver } from './receiver.js'
-import { noPeers, noticesOf } from './scan.js'
+import { noPeers, notificationsOf } from './scan.js'
 import { adoption } from '../../../support/adoptions.js'
 
 type StateMachineHarness = ReturnType<typeof watchedHarness>
@@ -69,10 +72,12 @@ class Told {
   constructor(
     harness: StateMachineHarness,
     { url, isAnswering }: Receiver,
-    types: readonly NoticeType[] = webhookEvents.filter((type) => !type.startsWith('change.')),
+    types: readonly NotificationType[] = webhookEvents.filter(
+      (type) => !type.startsWith('change.'),
+    ),
     peers = noPeers,
     disk: NotifierOptions['disk'] = { saved: [], save: () => Promise.resolve() },
-    incidents = noUnits.incidents,
+    incidents = noReplicas.incidents,
   ) {
     this.harness = harness
     this.clock.skewMs = harness.machine.logTime - startMs
@@ -93,19 +98,19 @@ class Told {
     const real = webhookAt('hook', url, secret)
     const webhook: Webhook = {
       name: real.name,
-      send: (...notice) => {
-        const { type, data } = JSON.parse(notice[0].body) as Received['body']
+      send: (...notification) => {
+        const { type, data } = JSON.parse(notification[0].body) as Received['body']
         fieldsTold.set(type, Object.keys(data))
-        const sent = real.send(...notice)
+        const sent = real.send(...notification)
         if (isAnswering) this.#answered = sent.catch(() => undefined)
         return sent
       },
     }
     const timeSlices = new TimeSlices(setImmediate, () => 0)
     timeSlices.run = (steps) => {
-      const notices = atOnce(steps)
-      if (Array.isArray(notices)) this.made.push(notices.length)
-      return Promise.resolve(notices)
+      const notifications = atOnce(steps)
+      if (Array.isArray(notifications)) this.made.push(notifications.length)
+      return Promise.resolve(notifications)
     }
     this.notifier = new Notifier({
       timeSlices,
@@ -125,12 +130,12 @@ class Told {
           identity: url,
           types: new Set(types),
           channel: null,
-          bodyOf: (notice) => bodyOf(notice, 'json', audience),
+          bodyOf: (notification) => bodyOf(notification, 'json', audience),
         },
       ],
       peers,
       disk,
-      sources: noticeSources,
+      sources: notificationSources,
       clock: this.clock,
       random: { next: () => 1 },
       log: pino({ enabled: false }),
@@ -429,7 +434,7 @@ await t.test('people hear once of each stage that waits too long for reports', a
   ])
   harness.tick(second)
   const dueAt = (): number => (harness.change(changeId).rollout?.until ?? 0) + reportsPatienceMs
-  const overdueAt = (nowMs: number) => noticesOf(harness, 'rollout.overdue', nowMs)
+  const overdueAt = (nowMs: number) => notificationsOf(harness, 'rollout.overdue', nowMs)
   harness.tick(5 * minute)
   t.same([overdueAt(dueAt() - 1).length, overdueAt(dueAt()).length], [0, 1])
   harness.steer('pause', 'bob', changeId)
@@ -468,7 +473,7 @@ await t.test('a rollback for failed units names them, without their reasons', as
   const { reads } = harness.machine
   const found = reads.incident(changeId)
   if (found === undefined) throw new Error('no incident')
-  const trigger = unitReportsTrigger
+  const trigger = replicaReportsTrigger
   const detections = found.detections.map((one) => ({ ...one, trigger, detached }))
   const recovery = { recoveredAt: harness.machine.logTime, timeToRecoverMs: 2700 }
   const incident = { ...found, ...recovery, trigger, detections }
@@ -492,7 +497,7 @@ async function unwellScene() {
   const scene = new IncidentScene()
   const changeId = await scene.finished()
   const told = new Told(scene.harness, hook, ['incident.open'], noPeers, undefined, scene.survey)
-  /** Returns the texts of all notices so far. */
+  /** Returns the texts of all notifications so far. */
   async function after(seconds: number): Promise<readonly string[]> {
     for (let passed = 0; passed < seconds; passed++) {
       await scene.pass(1)

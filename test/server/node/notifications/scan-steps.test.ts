@@ -3,7 +3,7 @@ import { attemptBytesMax } from '../../../../src/base/pacing.js'
 import { encodeDetached } from '../../../../src/core/signing/index.js'
 import { storedCopyOf } from '../../../core/state-machine/stored-copy.js'
 import { StateMachineHarness } from '../../../support/state-machine/harness.js'
-import { noticesOf, scanOf } from './scan.js'
+import { notificationsOf, scanOf } from './scan.js'
 
 await t.test('a new leader reads its history for notices in small steps', async (t) => {
   const harness = new StateMachineHarness()
@@ -13,7 +13,7 @@ await t.test('a new leader reads its history for notices in small steps', async 
   const copy = await storedCopyOf(harness)
   const { result, all, most } = copy.take(scanOf(copy, 'change.active'))
   t.equal(result.length, 50)
-  t.same(result, noticesOf(harness, 'change.active'))
+  t.same(result, notificationsOf(harness, 'change.active'))
   t.ok(all > 200 && most <= 60, `${most} of ${all} records in one step`)
 })
 
@@ -38,7 +38,7 @@ await t.test(
     const copy = await storedCopyOf(harness)
     const { result, mostBytes } = copy.take(scanOf(copy, 'change.active'))
     t.equal(result.length, 2)
-    t.same(result, noticesOf(harness, 'change.active'))
+    t.same(result, notificationsOf(harness, 'change.active'))
     t.ok(mostBytes <= attemptBytesMax + 2 * valueBytes, `${mostBytes} bytes in one step`)
   },
 )

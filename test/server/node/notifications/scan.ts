@@ -1,27 +1,30 @@
 /** Builds notices from a state machine, without a notifier. */
 import { atOnce, type Steps } from '../../../../src/base/steps.js'
 import { Conversations } from '../../../../src/server/node/notifications/events/conversation.js'
-import type { Notice, NoticeType } from '../../../../src/server/node/notifications/notice.js'
-import { noticesIn } from '../../../../src/server/node/notifications/notices.js'
+import type {
+  Notification,
+  NotificationType,
+} from '../../../../src/server/node/notifications/notice.js'
+import { notificationsIn } from '../../../../src/server/node/notifications/notices.js'
 import type { PeerNotices } from '../../../../src/server/node/ports/index.js'
-import { noticeSources } from '../../../../src/server/start/notice-sources.js'
+import { notificationSources } from '../../../../src/server/start/notice-sources.js'
 import type { StateMachineHarness } from '../../../support/state-machine/harness.js'
 
-export function noticesOf(...what: Parameters<typeof scanOf>): readonly Notice[] {
+export function notificationsOf(...what: Parameters<typeof scanOf>): readonly Notification[] {
   return atOnce(scanOf(...what))
 }
 
 export function scanOf(
   { machine }: Pick<StateMachineHarness, 'machine'>,
-  wanted: NoticeType,
+  wanted: NotificationType,
   nowMs = machine.logTime + 10_000,
   awaitsTrial = (): boolean => false,
-): Steps<readonly Notice[]> {
-  // Like the notifier, this takes each notice only once.
+): Steps<readonly Notification[]> {
+  // Like the notifier, this takes each notification only once.
   const taken = new Set<string>()
-  return noticesIn({
+  return notificationsIn({
     reads: machine.reads,
-    sources: noticeSources,
+    sources: notificationSources,
     nowMs,
     awaitsTrial,
     others: new Set<string>(),

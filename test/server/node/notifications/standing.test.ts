@@ -1,7 +1,7 @@
-/** The notices of uses, suspensions and ends. */
+/** The notifications of uses, suspensions and ends. */
 import t from 'tap'
 import { bodyOf } from '../../../../src/server/node/notifications/formats/formats.js'
-import type { NoticeType } from '../../../../src/server/node/notifications/notice.js'
+import type { NotificationType } from '../../../../src/server/node/notifications/notice.js'
 import { plainText } from '../../../../src/server/node/notifications/phrase.js'
 import { day, hour } from '../../../support/state-machine/harness.js'
 import {
@@ -9,14 +9,14 @@ import {
   RoutineScene,
   routineHarness,
 } from '../../../support/state-machine/routine-scene.js'
-import { noticesOf } from './scan.js'
+import { notificationsOf } from './scan.js'
 
 function begin() {
   const harness = routineHarness()
   const scene = new RoutineScene(harness, 'shop')
   scene.allow()
-  const told = (type: NoticeType, laterMs = 10_000) =>
-    noticesOf(harness, type, harness.now + laterMs).map((one) => ({
+  const told = (type: NotificationType, laterMs = 10_000) =>
+    notificationsOf(harness, type, harness.now + laterMs).map((one) => ({
       ...one,
       text: plainText(one.sentence),
     }))
@@ -78,19 +78,19 @@ await t.test('a restricted use does not name its standing approval', (t) => {
   const { scene, told } = begin()
   scene.readers('**', 'alice', 'bob', 'carol', 'dev')
   scene.use({ a: 2 })
-  const [notice] = told('change.active')
-  t.match(notice?.text, /dev used a standing approval/)
-  t.notMatch(JSON.stringify(notice), 'shop')
+  const [notification] = told('change.active')
+  t.match(notification?.text, /dev used a standing approval/)
+  t.notMatch(JSON.stringify(notification), 'shop')
   t.end()
 })
 
 await t.test('the title of a choice tells its value only where values were chosen', (t) => {
   const { scene, told } = begin()
   scene.use({ a: 2 }, { title: 'Set a to two' })
-  const [notice] = told('change.active')
+  const [notification] = told('change.active')
   for (const format of ['json', 'slack', 'mattermost', 'teams'] as const) {
     const sent = (showsValues: boolean): string =>
-      bodyOf(notice!, format, { page: null, showsValues, mentions: new Map() })
+      bodyOf(notification!, format, { page: null, showsValues, mentions: new Map() })
     t.match(sent(true), 'to two', format)
     t.notMatch(sent(false), 'to two', format)
     t.match(sent(false), /Set \/\S+\/a/, format)

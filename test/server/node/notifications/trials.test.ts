@@ -1,22 +1,22 @@
 import t from 'tap'
 import { bodyOf } from '../../../../src/server/node/notifications/formats/formats.js'
-import type { Notice } from '../../../../src/server/node/notifications/notice.js'
+import type { Notification } from '../../../../src/server/node/notifications/notice.js'
 import { newScene } from '../../api/trials/lone-dispatcher.js'
 import { emergency } from '../../../support/state-machine/emergencies.js'
 import { minute } from '../../../support/state-machine/harness.js'
-import { noticesOf } from './scan.js'
+import { notificationsOf } from './scan.js'
 
 const audience = { page: null, showsValues: true, mentions: new Map() }
-const sent = (notices: readonly Notice[], format: 'json' | 'slack' = 'json'): string =>
-  JSON.stringify(notices.map((notice) => bodyOf(notice, format, audience)))
+const sent = (notifications: readonly Notification[], format: 'json' | 'slack' = 'json'): string =>
+  JSON.stringify(notifications.map((notification) => bodyOf(notification, format, audience)))
 
 await t.test('only an emergency asks for approval during its trial', async (t) => {
   const scene = newScene()
   scene.open({ 'shop/a': 1 })
   const { changeId } = scene.harness.propose(emergency(scene.under({ 'shop/b': 1 })))
-  const notices = noticesOf(scene.harness, 'approval.wanted', undefined, () => true)
+  const notifications = notificationsOf(scene.harness, 'approval.wanted', undefined, () => true)
   t.same(
-    notices.map(({ change }) => change?.changeId),
+    notifications.map(({ change }) => change?.changeId),
     [changeId],
   )
 })
@@ -27,9 +27,9 @@ await t.test(
     const scene = newScene()
     const changeId = scene.open({ 'shop/a': 1, 'cart/a': 1 })
     scene.tried('cart', changeId, 'pass', { text: 'It starts.\nwarning: quoted-value is odd' })
-    t.same(noticesOf(scene.harness, 'check.failed'), [])
+    t.same(notificationsOf(scene.harness, 'check.failed'), [])
     scene.tried('shop', changeId, 'fail', { text: 'It refuses quoted-value.' })
-    const asked = noticesOf(scene.harness, 'approval.wanted')
+    const asked = notificationsOf(scene.harness, 'approval.wanted')
     for (const format of ['json', 'slack'] as const) {
       t.match(
         sent(asked, format),
@@ -38,7 +38,7 @@ await t.test(
       t.notMatch(sent(asked, format), 'quoted-value')
     }
     t.match(sent(asked), 'hasWarnings')
-    t.match(noticesOf(scene.harness, 'check.failed'), [
+    t.match(notificationsOf(scene.harness, 'check.failed'), [
       { to: ['alice'], data: { checks: ['trial'] } },
     ])
   },
@@ -49,9 +49,9 @@ await t.test('the notices of a restricted change name no service', async (t) => 
   scene.readers('shop/**', 'alice', 'bob', 'carol')
   scene.tried('shop', scene.open({ 'shop/a': 1 }), 'fail')
   for (const type of ['approval.wanted', 'check.failed'] as const) {
-    const notices = noticesOf(scene.harness, type)
-    t.equal(notices.length, 1)
-    t.notMatch(sent(notices), 'shop')
+    const notifications = notificationsOf(scene.harness, type)
+    t.equal(notifications.length, 1)
+    t.notMatch(sent(notifications), 'shop')
   }
 })
 
@@ -66,19 +66,19 @@ await t.test(
     harness.tick(5 * minute)
     scene.tried('shop', changeId, 'inconclusive')
     t.match(
-      sent(noticesOf(harness, 'check.overdue')),
+      sent(notificationsOf(harness, 'check.overdue')),
       /trial has not passed.*site-shop cannot tell/,
     )
     t.same(reads.blockedByChecks(), { failed: 0, pending: 1 })
     t.match(reads.waiting({ limit: 100 }).changes, [{ changeId, needs: 'check' }])
     scene.tried('shop', changeId, 'fail')
     t.same(reads.blockedByChecks(), { failed: 1, pending: 0 })
-    t.equal(noticesOf(harness, 'check.failed').length, 1)
+    t.equal(notificationsOf(harness, 'check.failed').length, 1)
   },
 )
 
 await t.test('an interim result is told as a running trial', async (t) => {
   const scene = newScene()
   scene.tried('shop', scene.open({ 'shop/a': 1 }), 'inconclusive', { interim: true })
-  t.match(sent(noticesOf(scene.harness, 'approval.wanted')), 'Trial of site-shop is running')
+  t.match(sent(notificationsOf(scene.harness, 'approval.wanted')), 'Trial of site-shop is running')
 })

@@ -53,9 +53,9 @@ await t.test('a secret has the form of the specification', async (t) => {
 await t.test('signs as the libraries of Standard Webhooks do', (t) => {
   // Their published test vector.
   const key = Buffer.from('MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw', 'base64')
-  const notice = { id: 'msg_p5jXN8AQM9LWM0D4loKWxJek', body: '{"test": 2432232314}' }
-  t.same(signedHeaders(notice, 1_614_265_330_999, key), {
-    'webhook-id': notice.id,
+  const notification = { id: 'msg_p5jXN8AQM9LWM0D4loKWxJek', body: '{"test": 2432232314}' }
+  t.same(signedHeaders(notification, 1_614_265_330_999, key), {
+    'webhook-id': notification.id,
     'webhook-timestamp': '1614265330',
     'webhook-signature': 'v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=',
   })

@@ -1,7 +1,7 @@
 // @integration
-/** When an incident began and what ended it, from the reports of units to the words that people read. */
+/** When an incident began and what ended it, from the reports of replicas to the words that people read. */
 import t from 'tap'
-import { unitReportsTrigger } from '../../../../src/core/approval/index.js'
+import { replicaReportsTrigger } from '../../../../src/core/approval/index.js'
 import { adoptionText } from '../../../../src/domain/rollouts/words/index.js'
 import { isCleanRollback, recoveredText } from '../../../../src/domain/incidents/words/index.js'
 import { describeTimeline } from '../../../../src/domain/queries/index.js'
@@ -10,7 +10,7 @@ import { IncidentScene } from '../../../support/incident-scene.js'
 import { minute, outcome } from '../../../support/state-machine/harness.js'
 import { tally } from '../../../support/state-machine/tallies.js'
 
-/** Unit `a` has failed for 40 seconds when a person rolls the change back. */
+/** Replica `a` has failed for 40 seconds when a person rolls the change back. */
 async function rolledBack(scene = new IncidentScene()) {
   const id = await scene.finished()
   const harmedAt = scene.now
@@ -211,7 +211,7 @@ await t.test('a blamed change that stays active ends when its units come back', 
   const id = await scene.finished()
   scene.fail('a')
   scene.harness.detect('detector-1', id, {
-    trigger: unitReportsTrigger,
+    trigger: replicaReportsTrigger,
     from: scene.now,
     to: scene.now,
   })

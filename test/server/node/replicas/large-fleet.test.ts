@@ -1,8 +1,11 @@
 /** No step of a conclusion does the costly work for a whole fleet: a hash of a name, or a search in the history. */
 import t from 'tap'
 import type { Delivery } from '../../../../src/core/approval/index.js'
-import { Verdicts, type KnownUnit } from '../../../../src/domain/rollouts/index.js'
-import { Conclusions, type Situation } from '../../../../src/server/node/replicas/conclusions.js'
+import { Verdicts, type KnownReplica } from '../../../../src/domain/rollouts/index.js'
+import {
+  Conclusions,
+  type ResponderSituation,
+} from '../../../../src/server/node/replicas/conclusions.js'
 import type { RecentChange } from '../../../../src/server/node/replicas/recent-changes.js'
 import { fleet, problem, rollout } from '../../../domain/rollouts/fleet.js'
 
@@ -14,7 +17,7 @@ const atOnceOver = [50, 90, 100].map((share) => ({ share, bake: '0s' }))
 interface Case {
   readonly expected: string | undefined
   readonly delivery?: Partial<Delivery>
-  readonly units: Partial<KnownUnit>
+  readonly units: Partial<KnownReplica>
   readonly rolledBackAt?: number
 }
 
@@ -67,7 +70,7 @@ for (const [name, { expected, delivery, units: fields, rolledBackAt }] of Object
     const units = fleet(size, fields)
     const person = { content: { kind: 'json', value: { status: 'active' } } }
     const verdicts = new Verdicts()
-    const situation: Situation = {
+    const situation: ResponderSituation = {
       obstacleOf: () => undefined,
       rulingOn: (id) => verdicts.about(id),
       nowMs: 100_000,

@@ -1,9 +1,9 @@
 // @integration
-/** Two nodes of three keep their records of the units of /staging/, on a real state machine. */
+/** Two nodes of three keep their records of the replicas of /staging/, on a real state machine. */
 import t from 'tap'
 import type { Rule } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
-import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
+import type { KnownReplica } from '../../../../src/domain/rollouts/index.js'
 import { RecordKeeper } from '../../../../src/server/node/replicas/record-keeper.js'
 import { listed } from '../../../domain/rollouts/fleet.js'
 import { ManualClock } from '../../../support/manual-clock.js'
@@ -20,7 +20,7 @@ function cluster(
   const harness = promotionHarness(staging, live)
   const clock = new ManualClock()
   const results: (string | undefined)[] = []
-  let units: readonly KnownUnit[] = []
+  let replicas: readonly KnownReplica[] = []
   let keepers: RecordKeeper[] = []
   const restart = (): void => {
     for (const keeper of keepers) keeper.stop()
@@ -35,7 +35,7 @@ function cluster(
           machine: harness.machine,
           agreementMs: minute,
           isInTouch: () => true,
-          units: { units: () => listed(units), isComplete: () => true, listensSince: () => 0 },
+          units: { units: () => listed(replicas), isComplete: () => true, listensSince: () => 0 },
           node: {
             onApplied: () => ({ close: () => undefined }),
             pass: (statement) =>
@@ -52,8 +52,8 @@ function cluster(
   const first = approved(harness, { set: { '/staging/a': 1 } })
   const revision = harness.index
   harness.tick(second)
-  const hear = async (seconds: number, ...heard: Partial<KnownUnit>[]): Promise<void> => {
-    units = heard.map((fields, n) => ({
+  const hear = async (seconds: number, ...heard: Partial<KnownReplica>[]): Promise<void> => {
+    replicas = heard.map((fields, n) => ({
       ...({ unit: `shop-${n}`, signer: 'bob', person: 'bob', presence: 'reporting' } as const),
       reads: ['/staging/'],
       revision,

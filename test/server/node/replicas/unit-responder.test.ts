@@ -1,10 +1,10 @@
 /** One node's signer of tallies, on a real state machine. The simulator of rollouts runs three of them together. */
 import t from 'tap'
-import { durationMs, limits, unitReportsTrigger } from '../../../../src/core/approval/index.js'
+import { durationMs, limits, replicaReportsTrigger } from '../../../../src/core/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
-import type { KnownUnit } from '../../../../src/domain/rollouts/index.js'
+import type { KnownReplica } from '../../../../src/domain/rollouts/index.js'
 import type { AppliedListener, Statement } from '../../../../src/server/node/ports/index.js'
-import { UnitResponder } from '../../../../src/server/node/replicas/unit-responder.js'
+import { ReplicaResponder } from '../../../../src/server/node/replicas/unit-responder.js'
 import { withExpectedStages } from '../../../../src/server/api/reading/expected-stages.js'
 import { payloadWord } from '../../../../src/core/signing/index.js'
 import type { Applied, Command } from '../../../../src/core/state-machine/index.js'
@@ -25,10 +25,10 @@ const roundMs = 500
 class Node extends StateMachineHarness {
   readonly clock = new ManualClock()
   readonly changeId: string
-  readonly responder: UnitResponder
+  readonly responder: ReplicaResponder
   listensSince = 0
   #listener: AppliedListener | undefined
-  #units: readonly KnownUnit[] = []
+  #replicas: readonly KnownReplica[] = []
   #sent: Statement[] = []
 
   constructor(featureLevel = 13) {
@@ -37,7 +37,7 @@ class Node extends StateMachineHarness {
     this.changeId = approved(this, { set: { '/prod/a': 2 }, stages })
     this.tick(second)
     this.clock.skewMs = this.now - startMs
-    this.responder = new UnitResponder({
+    this.responder = new ReplicaResponder({
       nodeId: 'node-1',
       clusterId: this.clusterId,
       key: signerOf('detector-1'),
@@ -48,7 +48,7 @@ class Node extends StateMachineHarness {
       isSignalGood: () => true,
       isInTouch: () => true,
       units: {
-        units: () => listed(this.#units),
+        units: () => listed(this.#replicas),
         isComplete: () => true,
         listensSince: () => this.listensSince,
       },
@@ -71,10 +71,10 @@ class Node extends StateMachineHarness {
     return applied
   }
 
-  /** Lets the node hear only these units for one round. Returns what it has sent. */
+  /** Lets the node hear only these replicas for one round. Returns what it has sent. */
   async hear(
     names: string | readonly string[],
-    fields: Partial<KnownUnit> = {},
+    fields: Partial<KnownReplica> = {},
   ): Promise<readonly Command[]> {
     const heardAt = this.clock.wallMs()
     const reporter = { signer: 'bob', person: 'bob', presence: 'reporting' } as const
@@ -85,7 +85,7 @@ class Node extends StateMachineHarness {
       revisionSince: heardAt,
       heardAt,
     }
-    this.#units = [names].flat().map((unit) => ({ unit, ...reporter, ...running, ...fields }))
+    this.#replicas = [names].flat().map((unit) => ({ unit, ...reporter, ...running, ...fields }))
     this.clock.pass(roundMs)
     // The next round begins only after the promise of this one has settled.
     await new Promise(setImmediate)
@@ -100,8 +100,8 @@ class Node extends StateMachineHarness {
 await t.test('a view that keeps changing stays within the limit, and then counts', async (t) => {
   const node = new Node()
   const results: (string | undefined)[] = []
-  const round = async (unit: string): Promise<void> => {
-    for (const command of await node.hear(unit)) {
+  const round = async (replica: string): Promise<void> => {
+    for (const command of await node.hear(replica)) {
       node.tickTo(node.clock.wallMs())
       results.push(node.apply(command).result?.kind)
     }
@@ -119,7 +119,7 @@ await t.test('a refused tally does not keep the node from reporting a failure', 
   const late = await node.hear('shop-1')
   for (const other of [2, 3]) tally(node, other, node.changeId, selecting(['shop-1'], 100_000))
   const revision = node.index
-  node.detect('detector-3', node.changeId, { trigger: unitReportsTrigger })
+  node.detect('detector-3', node.changeId, { trigger: replicaReportsTrigger })
   t.same(
     late.map((command) => outcome(node.apply(command))),
     ['HELD'],

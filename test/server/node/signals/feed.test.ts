@@ -1,10 +1,10 @@
 import t from 'tap'
-import type { Signal } from '../../../../src/core/approval/index.js'
-import { factsOf, Feed, watchSignal } from '../../../../src/server/node/signals/feed.js'
+import type { Metric } from '../../../../src/core/approval/index.js'
+import { factsOf, MetricFeed, watchMetric } from '../../../../src/server/node/signals/feed.js'
 import { samplesKeptMax } from '../../../../src/server/node/signals/limits.js'
 
 const now = 1_700_000_000_000
-const signal: Signal = {
+const metric: Metric = {
   name: 'errors',
   unit: '1/s',
   direction: 'up',
@@ -15,7 +15,8 @@ const signal: Signal = {
     { id: 'b', kind: 'push', posters: ['prober'] },
   ],
 }
-const feedOf = (): Feed => new Feed(signal, { id: 'a', kind: 'push', posters: ['prober'] }, now)
+const feedOf = (): MetricFeed =>
+  new MetricFeed(metric, { id: 'a', kind: 'push', posters: ['prober'] }, now)
 
 await t.test('a sample is taken when it is newer, not too soon, and of this time', (t) => {
   const feed = feedOf()
@@ -32,7 +33,7 @@ await t.test('a sample is taken when it is newer, not too soon, and of this time
 })
 
 await t.test('a signal is blind from its third interval until its first sample', (t) => {
-  const watched = watchSignal({ ...signal, critical: 'no' }, undefined, now)
+  const watched = watchMetric({ ...metric, critical: 'no' }, undefined, now)
   t.equal(factsOf(watched, now + 15_000).blindSince, undefined)
   t.equal(factsOf(watched, now + 15_001).blindSince, now)
   watched.feeds.get('a')?.offer({ at: now + 20_000, value: 1 }, now + 20_000)
@@ -46,7 +47,7 @@ await t.test('the window of a signal is the longest range of its queries by repl
     const sources = queries.map(
       (query, n) => ({ id: `s${n}`, kind: 'prometheus', query, units }) as const,
     )
-    return factsOf(watchSignal({ ...signal, sources }, undefined, now), now).windowMs
+    return factsOf(watchMetric({ ...metric, sources }, undefined, now), now).windowMs
   }
   t.equal(windowOf('rate(errors{code=~"[45].."}[10s])'), 10_000)
   t.equal(windowOf('rate(errors[10s])', 'rate(errors[30s]) / rate(all[1m30s])'), 90_000)
@@ -56,7 +57,7 @@ await t.test('the window of a signal is the longest range of its queries by repl
 })
 
 await t.test('a clock that was set back does not make the node deaf', (t) => {
-  const watched = watchSignal(signal, undefined, now)
+  const watched = watchMetric(metric, undefined, now)
   const feed = watched.feeds.get('a')
   const hourAgo = now - 3_600_000
   t.equal(feed?.offer({ at: now, value: 1 }, now), 'taken')
@@ -92,7 +93,7 @@ await t.test('a flood neither grows memory nor pushes the past out of it', (t) =
 })
 
 await t.test('silence: early, then missing, and a failure of a critical signal', (t) => {
-  const watched = watchSignal(signal, undefined, now)
+  const watched = watchMetric(metric, undefined, now)
   const state = (nowMs: number): readonly unknown[] => {
     const { state: all, failing, sources } = factsOf(watched, nowMs)
     return [all, failing, ...sources.map((source) => source.state)]
@@ -102,20 +103,20 @@ await t.test('silence: early, then missing, and a failure of a critical signal',
   watched.feeds.get('b')?.offer({ at: now + 20_000, value: 3 }, now + 20_000)
   t.same(state(now + 20_000), ['partial', false, 'missing', 'fresh'])
   t.same(state(now + 35_001), ['missing', true, 'missing', 'missing'])
-  const calm = watchSignal({ ...signal, critical: 'no' }, watched, now)
+  const calm = watchMetric({ ...metric, critical: 'no' }, watched, now)
   t.match(factsOf(calm, now + 40_000), { state: 'missing', failing: false })
   t.end()
 })
 
 await t.test('a changed document keeps what comes from sources that stayed the same', (t) => {
-  const before = watchSignal(signal, undefined, now)
+  const before = watchMetric(metric, undefined, now)
   for (const feed of before.feeds.values()) feed.offer({ at: now, value: 1 }, now)
-  const [first, second] = signal.sources
+  const [first, second] = metric.sources
   if (first === undefined || second === undefined) throw new Error('two sources')
-  const kept = (changed: Signal): readonly number[] =>
-    [...watchSignal(changed, before, now).feeds.values()].map((feed) => feed.between(0, now).length)
-  t.same(kept({ ...signal, direction: 'down' }), [1, 1])
-  t.same(kept({ ...signal, sources: [{ ...first, query: 'other' }, second] }), [0, 1])
-  t.same(kept({ ...signal, interval: '10s' }), [0, 0])
+  const kept = (changed: Metric): readonly number[] =>
+    [...watchMetric(changed, before, now).feeds.values()].map((feed) => feed.between(0, now).length)
+  t.same(kept({ ...metric, direction: 'down' }), [1, 1])
+  t.same(kept({ ...metric, sources: [{ ...first, query: 'other' }, second] }), [0, 1])
+  t.same(kept({ ...metric, interval: '10s' }), [0, 0])
   t.end()
 })

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { composeSamples, sign } from '../../../../src/client/api/index.js'
-import type { Signal } from '../../../../src/core/approval/index.js'
+import type { Metric } from '../../../../src/core/approval/index.js'
 import type { AppliedListener } from '../../../../src/server/node/ports/index.js'
 import type { ConfiguredSources } from '../../../../src/server/node/signals/configured-sources.js'
 import type { PulledValue } from '../../../../src/server/node/signals/prometheus.js'
-import { Signals, type SignalsOptions } from '../../../../src/server/node/signals/signals.js'
+import { WatchedMetrics, type MetricsOptions } from '../../../../src/server/node/signals/signals.js'
 import type { Envelope, Json } from '../../../../src/core/signing/index.js'
 import { repositoryRoot } from '../../../support/repository.js'
 import { person, signerOf, StateMachineHarness } from '../../../support/state-machine/harness.js'
@@ -17,7 +17,7 @@ const quorum = ['bob', 'carol']
 const people = ['alice', ...quorum].map((name) => person(name))
 const services = ['prober', 'stranger'].map((name) => person(name, { kind: 'service' }))
 
-const errors: Signal = {
+const errors: Metric = {
   name: 'errors',
   unit: '1/s',
   direction: 'up',
@@ -40,7 +40,7 @@ class Setup {
   readonly asked: string[] = []
   answer: (signal: AbortSignal) => Promise<PulledValue> = () =>
     Promise.resolve(valueAt(this.clock.wallMs(), 1))
-  readonly signals: Signals
+  readonly signals: WatchedMetrics
   #listener: AppliedListener = () => undefined
 
   constructor(ofToken: ConfiguredSources['ofToken'] = () => new Set()) {
@@ -49,7 +49,7 @@ class Setup {
       this.asked.push(query)
       return this.answer(signal)
     }
-    this.signals = new Signals({
+    this.signals = new WatchedMetrics({
       node: {
         read: (_consistency, query) =>
           Promise.resolve({ value: query(harness.machine.reads), revision: harness.index }),
@@ -58,19 +58,19 @@ class Setup {
           return { close: () => undefined }
         },
         status: () => ({ machine: harness.machine.status() }),
-      } as SignalsOptions['node'],
+      } as MetricsOptions['node'],
       sources: { prometheus: new Map([['prom', { ask }]]), ofToken },
       clock: this.clock,
       random: { next: () => 0.5 },
       log: {
         info: (_facts: unknown, message: string) => this.lines.push(message),
         warn: (facts: { readonly why?: string }) => this.lines.push(facts.why ?? ''),
-      } as unknown as SignalsOptions['log'],
+      } as unknown as MetricsOptions['log'],
     })
   }
 
   /** A change that the quorum has approved, as the node hears of it. */
-  async put(document: Signal): Promise<void> {
+  async put(document: Metric): Promise<void> {
     const set = { [`/sys/signals/${document.name}`]: document as unknown as Json }
     this.harness.carry({ by: 'alice', kind: 'policy', set }, quorum)
     this.#listener({ index: this.harness.index + 100, events: [] })

@@ -1,14 +1,14 @@
 import '../../../support/property-seed.js'
 import fc from 'fast-check'
 import t from 'tap'
-import { unitsOfSourceMax } from '../../../../src/server/node/signals/limits.js'
-import { UnitReaders } from '../../../../src/server/node/signals/metric-reader.js'
-import { UnitRounds, type UnitRound } from '../../../../src/server/node/signals/feed.js'
+import { replicasOfSourceMax } from '../../../../src/server/node/signals/limits.js'
+import { ReplicaReaders } from '../../../../src/server/node/signals/metric-reader.js'
+import { ReplicaRounds, type ReplicaRound } from '../../../../src/server/node/signals/feed.js'
 import type { MetricPoint } from '../../../../src/wire/index.js'
 
 const start = 1_700_000_000_000
 const intervalMs = 5000
-const roundOf = (at: number, values: Readonly<Record<string, number>>): UnitRound => ({
+const roundOf = (at: number, values: Readonly<Record<string, number>>): ReplicaRound => ({
   at,
   units: Object.entries(values).map(([unit, value]) => ({ reader: { unit }, value })),
 })
@@ -16,13 +16,13 @@ const roundOf = (at: number, values: Readonly<Record<string, number>>): UnitRoun
 await t.test('the value of the signal is that of all units together', async (t) => {
   const round = roundOf(start, { a: 1, b: 2, c: 6 })
   const totals = (['sum', 'mean', 'max', 'min'] as const).map((total) =>
-    new UnitRounds(total, intervalMs).total(round),
+    new ReplicaRounds(total, intervalMs).total(round),
   )
   t.same(totals, [9, 3, 6, 1])
 })
 
 await t.test('the latest rounds are kept, and units that are gone are forgotten', async (t) => {
-  const rounds = new UnitRounds('sum', intervalMs)
+  const rounds = new ReplicaRounds('sum', intervalMs)
   rounds.keep(roundOf(0, { gone: 1, a: 1 }))
   for (let n = 1; n <= 300; n++) rounds.keep(roundOf(n, n % 2 === 0 ? { a: n, b: -n } : { a: n }))
   const all = rounds.after(0)
@@ -47,10 +47,10 @@ await t.test('units that speak one by one make a round each interval', async () 
   const delays = fc.array(fc.integer({ min: 0, max: 4000 }), { minLength: 1, maxLength: 8 })
   fc.assert(
     fc.property(delays, fc.integer({ min: -200, max: 200 }), (offsets, jitter) => {
-      const rounds = new UnitRounds('sum', intervalMs)
+      const rounds = new ReplicaRounds('sum', intervalMs)
       const spoken = Array.from({ length: 12 }, (_, n) =>
-        offsets.map((offset, unit) => ({
-          unit: `unit-${unit}`,
+        offsets.map((offset, replica) => ({
+          unit: `unit-${replica}`,
           at: start + n * intervalMs + offset + (n % 2) * jitter,
         })),
       )
@@ -68,7 +68,7 @@ await t.test('units that speak one by one make a round each interval', async () 
 })
 
 await t.test('each unit is judged by its own clock, and an old message says nothing', async (t) => {
-  const rounds = new UnitRounds('sum', intervalMs)
+  const rounds = new ReplicaRounds('sum', intervalMs)
   const add = (unit: string, at: number, nowMs = at): string =>
     rounds.add({ unit }, { at, value: 1 }, nowMs).outcome
   t.equal(add('a', start), 'taken')
@@ -79,13 +79,13 @@ await t.test('each unit is judged by its own clock, and an old message says noth
 })
 
 await t.test('no flood of names fills the memory', async (t) => {
-  const rounds = new UnitRounds('sum', intervalMs)
-  const readers = new UnitReaders('errors', 'host', 3 * intervalMs)
+  const rounds = new ReplicaRounds('sum', intervalMs)
+  const readers = new ReplicaReaders('errors', 'host', 3 * intervalMs)
   const many = Object.fromEntries(
-    Array.from({ length: unitsOfSourceMax + 5 }, (_, n) => [`unit-${n}`, 1]),
+    Array.from({ length: replicasOfSourceMax + 5 }, (_, n) => [`unit-${n}`, 1]),
   )
   rounds.keep(roundOf(start, many))
-  t.equal(rounds.count, unitsOfSourceMax)
+  t.equal(rounds.count, replicasOfSourceMax)
   t.ok(rounds.leavesOut)
   rounds.limit(10)
   t.equal(rounds.count, 10)

@@ -6,7 +6,7 @@ import {
   authorityPem,
   issueNodeCertificate,
   makeAuthority,
-  type Authority,
+  type CertificateAuthority,
 } from '../../../../src/tasks/provisioning/authority.js'
 import type {
   CopySeen,
@@ -40,11 +40,14 @@ export function freshHost(): string {
   return `127.${(process.pid >> 8) & 255}.${process.pid & 255}.${lastHost}`
 }
 
-export async function newAuthority(name: string): Promise<Authority> {
+export async function newAuthority(name: string): Promise<CertificateAuthority> {
   return makeAuthority(name, { wallMs: Date.now() })
 }
 
-export async function tlsOf(authority: Authority, id: string): Promise<PeersOptions['tls']> {
+export async function tlsOf(
+  authority: CertificateAuthority,
+  id: string,
+): Promise<PeersOptions['tls']> {
   const [ca, pair] = await Promise.all([
     authorityPem(authority),
     issueNodeCertificate(authority, { id, names: [] }),

@@ -2,18 +2,18 @@
 /** New connections get a renewed certificate, and open streams are not affected. */
 import { connect } from 'node:tls'
 import t from 'tap'
-import { summaryOf, type Identity } from '../../../../src/base/certificates.js'
+import { summaryOf, type CertificateIdentity } from '../../../../src/base/certificates.js'
 import { createPeers, type PeersOptions } from '../../../../src/server/node/transport/index.js'
 import { group, newAuthority, Recorder, tlsOf } from './nodes.js'
 
 /** As the files of a node are followed. */
-class Renewable implements Identity {
+class Renewable implements CertificateIdentity {
   readonly #listeners = new Set<() => void>()
   ca: string
   certificate: string
   key: string
 
-  constructor({ ca, certificate, key }: Identity) {
+  constructor({ ca, certificate, key }: CertificateIdentity) {
     ;[this.ca, this.certificate, this.key] = [ca, certificate, key]
   }
 
@@ -22,7 +22,7 @@ class Renewable implements Identity {
     return () => this.#listeners.delete(listener)
   }
 
-  renew(identity: Identity): void {
+  renew(identity: CertificateIdentity): void {
     Object.assign(this, identity)
     for (const listener of this.#listeners) listener()
   }

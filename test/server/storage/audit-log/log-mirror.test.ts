@@ -12,7 +12,7 @@ import { publicFiles, type Files } from '../../../../src/server/storage/files.js
 import {
   LogMirror,
   readMirror,
-  type SignedCheckpoint,
+  type MirroredCheckpoint,
 } from '../../../../src/server/storage/audit-log/log-mirror.js'
 import { MemoryFiles } from '../../../support/memory-files.js'
 import { PowerCutFiles } from '../../../../cluster/testing/harness/power-cut-disk.js'
@@ -30,7 +30,7 @@ const base = t.testdir()
 const freeLock = (): Promise<BinaryLevel> =>
   Promise.resolve({ batch: () => undefined, close: () => Promise.resolve() } as never)
 
-function signed(size: number): SignedCheckpoint {
+function signed(size: number): MirroredCheckpoint {
   const note = log.note(tree, size)
   const checkpoint = parseCheckpoint(note.text)
   if (checkpoint.kind === 'refused') throw new Error(checkpoint.why)

@@ -9,7 +9,7 @@ import type { Files } from '../../../../src/server/storage/files.js'
 import {
   systemDisk,
   type StateStore,
-  type StateWrite,
+  type StoreWrite,
 } from '../../../../src/server/storage/index.js'
 import { derivedKey, headKey } from '../../../../src/server/storage/keys.js'
 import { openLevelStateStore } from '../../../../src/server/storage/level-state-store.js'
@@ -34,7 +34,7 @@ const keys = [
 const coldKey = '~page/7'
 
 /** Of the write that leads to this index: the head, some other keys, and now and then a deletion. */
-function writesAt(index: number): readonly StateWrite[] {
+function writesAt(index: number): readonly StoreWrite[] {
   const valueOf = (key: string) => Buffer.from(`${key} at ${index}`.padEnd(100, '.'))
   const changed = keys.filter((_, at) => index === 1 || index % (at + 1) === 0)
   return [...changed, 'row', ...(index === 2 ? [coldKey] : [])].map((key) => ({

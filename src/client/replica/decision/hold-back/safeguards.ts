@@ -1,22 +1,22 @@
 /** Most checks pass once enough is left out. These rules say when a program had better not start with what is left. */
 import { isAtOrBelow, isLayoutPath } from '../../../../core/approval/index.js'
-import { isVague, wasTried, type Fault } from '../faults.js'
+import { isVague, wasTried, type ValueFault } from '../faults.js'
 import { ask, type Asking, type PastWrite } from '../questions.js'
 import type { Traits } from '../types.js'
 import { isUnset } from '../values.js'
-import type { Attempt, Search, Suspect } from './types.js'
+import type { HoldBackAttempt, HoldBackSearch, HoldBackSuspect } from './types.js'
 
-/** True if the unit has values of its own that still pass. A fault then lies in a change, and not in how the unit is set up. */
-export function* canKeepRunning({ record: { running }, check }: Search): Asking<boolean> {
+/** True if the replica has values of its own that still pass. A fault then lies in a change, and not in how the replica is set up. */
+export function* canKeepRunning({ record: { running }, check }: HoldBackSearch): Asking<boolean> {
   if (running === undefined || isUnset(running.values)) return false
   return (yield* check(running.values)) === null
 }
 
 /** True if the suspect brought the service's first values. Without them, it would start with only the few that came since. */
 export function* holdsFirstValues(
-  search: Search,
-  { write, fault }: Suspect,
-  attempt: Attempt,
+  search: HoldBackSearch,
+  { write, fault }: HoldBackSuspect,
+  attempt: HoldBackAttempt,
 ): Asking<boolean> {
   if (fault.whole === undefined) return false
   const prefix = findNeededPrefix(search.traits, fault.whole, write)
@@ -51,9 +51,9 @@ function findNeededPrefix(
  * that can go on with its own values has shown that it runs without them.
  */
 export function* mayHideOwnMistake(
-  { record: { running }, check }: Search,
-  { mustKeep }: Fault,
-  { values }: Attempt,
+  { record: { running }, check }: HoldBackSearch,
+  { mustKeep }: ValueFault,
+  { values }: HoldBackAttempt,
 ): Asking<boolean> {
   if (mustKeep === undefined) return false
   if (!isUnset([...values].filter(([path]) => isAtOrBelow(path, mustKeep)))) return false

@@ -3,17 +3,20 @@ import { epochStartIndex } from '../../../../core/approval/index.js'
 import { ask, hasEnded, isProven, type Asking, type PastWrite } from '../questions.js'
 import { isReadBy, isSame, type VersionedValue } from '../values.js'
 import { findFirstEnd } from '../missed.js'
-import type { Attempt, Search, Suspect } from './types.js'
+import type { HoldBackAttempt, HoldBackSearch, HoldBackSuspect } from './types.js'
 
 interface StandIn {
   /** Null if the path was not set. */
   readonly value: VersionedValue | null
-  /** Absent if the path had never been written, or if only the unit itself knows the value. */
+  /** Absent if the path had never been written, or if only the replica itself knows the value. */
   readonly write?: PastWrite
 }
 
 /** Returns the newest values without these changes. A path that a later change has overwritten stays as it is. */
-export function* leaveOut(search: Search, held: readonly Suspect[]): Asking<Attempt> {
+export function* leaveOut(
+  search: HoldBackSearch,
+  held: readonly HoldBackSuspect[],
+): Asking<HoldBackAttempt> {
   const { values } = search.newest
   const writes = new Set(held.flatMap(({ write }) => write.group))
   const edits = new Map<string, VersionedValue | null>()
@@ -46,7 +49,7 @@ export function* leaveOut(search: Search, held: readonly Suspect[]): Asking<Atte
 
 /** Returns the newest earlier value that is neither held back nor over, or undefined if none can be proven. */
 export function* findStandIn(
-  search: Search,
+  search: HoldBackSearch,
   write: PastWrite,
   held: ReadonlySet<PastWrite>,
   question: 'before' | 'beforeRepeats',
@@ -62,9 +65,9 @@ export function* findStandIn(
   return { value: earlier.value, write: earlier }
 }
 
-/** Returns the unit's own value if a restore of the cluster has lost that, and has brought this older write back. */
+/** Returns the replica's own value if a restore of the cluster has lost that, and has brought this older write back. */
 export function findLostValue(
-  { record, newest }: Search,
+  { record, newest }: HoldBackSearch,
   { path, revision }: PastWrite,
 ): VersionedValue | undefined {
   const own = record.running?.values.get(path)
@@ -72,8 +75,8 @@ export function findLostValue(
   return own !== undefined && own.revision > revision && own.revision < restoredAt ? own : undefined
 }
 
-/** After a restore or a restriction, nothing older has a receipt. The unit's own value will do, unless this write has undone it. */
-function findOwnStandIn({ record }: Search, write: PastWrite): StandIn | undefined {
+/** After a restore or a restriction, nothing older has a receipt. The replica's own value will do, unless this write has undone it. */
+function findOwnStandIn({ record }: HoldBackSearch, write: PastWrite): StandIn | undefined {
   const value = record.running?.values.get(write.path)
   if (value === undefined || write.undoes !== undefined) return undefined
   return value.revision <= (write.base ?? write.revision - 1) ? { value } : undefined

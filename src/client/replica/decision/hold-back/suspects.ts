@@ -1,18 +1,18 @@
 /** Finds the next write whose change is to be left out. */
 import { isAtOrBelow } from '../../../../core/approval/index.js'
 import { prefixesIn } from '../../../../base/prefixes.js'
-import { isVague, wasTried, type Fault } from '../faults.js'
+import { isVague, wasTried, type ValueFault } from '../faults.js'
 import { ask, hasEnded, isProven, type Asking, type PastWrite } from '../questions.js'
 import { twinsOf, type Values } from '../values.js'
 import { canKeepRunning } from './safeguards.js'
 import { findStandIn } from './stand-ins.js'
-import type { Attempt, Search } from './types.js'
+import type { HoldBackAttempt, HoldBackSearch } from './types.js'
 
 /** Returns the newest write to a blamed path. If several values do not fit together, the older ones were fine until it came. */
 export function* findNewestSuspect(
-  search: Search,
-  fault: Fault,
-  attempt: Attempt,
+  search: HoldBackSearch,
+  fault: ValueFault,
+  attempt: HoldBackAttempt,
 ): Asking<PastWrite | undefined> {
   const { values, standIns } = attempt
   const paths = yield* listBlamedPaths(search, fault, values)
@@ -33,13 +33,17 @@ export function* findNewestSuspect(
 }
 
 /** If two paths give one name, the newer is blamed. Without a usable earlier value, a path counts from when it was created. */
-function* dateClaimToName(search: Search, write: PastWrite): Asking<number> {
+function* dateClaimToName(search: HoldBackSearch, write: PastWrite): Asking<number> {
   const standIn = yield* findStandIn(search, write, new Set(), 'before')
   const hasEarlier = standIn?.write !== undefined && standIn.value !== null
   return hasEarlier ? write.revision : yield* ask('setSince', write)
 }
 
-function* listBlamedPaths(search: Search, fault: Fault, values: Values): Asking<readonly string[]> {
+function* listBlamedPaths(
+  search: HoldBackSearch,
+  fault: ValueFault,
+  values: Values,
+): Asking<readonly string[]> {
   const running = search.record.running?.values ?? values
   // All that is new stays out until the cause is found, or each attempt would bring a newer change back in.
   if (fault.kind === 'refused' && search.hasGivenUp && fault.paths.length > 0) {
@@ -64,8 +68,8 @@ function* listBlamedPaths(search: Search, fault: Fault, values: Values): Asking<
 
 /** If leaving out this copy has left its name unset under every prefix, returns the deletion of its original. */
 export function* findDeletionOfMove(
-  { traits, newest, dateMs }: Search,
-  attempt: Attempt,
+  { traits, newest, dateMs }: HoldBackSearch,
+  attempt: HoldBackAttempt,
   copy: PastWrite,
 ): Asking<PastWrite | undefined> {
   const twins = twinsOf(traits, copy.path)
@@ -80,13 +84,13 @@ export function* findDeletionOfMove(
     if (standIn === undefined && newest.values.get(path) !== undefined) continue
     const deletion = standIn ?? (yield* ask('originOf', path, undefined))
     if (!isProven(deletion) || isHeld(attempt, deletion)) continue
-    // A temporary move ends as a whole, also if the unit's clock says so before the cluster does.
+    // A temporary move ends as a whole, also if the replica's clock says so before the cluster does.
     if (path !== copy.path && hasEnded(deletion, dateMs)) return deletion
     if (deletion.revision > last.revision) last = deletion
   }
   return last.path === copy.path || last.undoes !== undefined ? undefined : last
 }
 
-function isHeld({ held }: Attempt, { group }: PastWrite): boolean {
+function isHeld({ held }: HoldBackAttempt, { group }: PastWrite): boolean {
   return held.some(({ write }) => write.group === group)
 }

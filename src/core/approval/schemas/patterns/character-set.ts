@@ -3,14 +3,14 @@ import { caches } from '../../../../base/caches.js'
 
 export interface CharacterSet {
   /** Sorted, and apart from each other. */
-  readonly ranges: readonly Range[]
+  readonly ranges: readonly CharacterRange[]
   /** One bit for each of {@link categoryNames}. */
   readonly categories: number
   readonly isNegated: boolean
 }
 
 /** Code points. Both ends belong to the range. */
-export type Range = readonly [first: number, last: number]
+export type CharacterRange = readonly [first: number, last: number]
 
 export const codePointMax = 0x10ffff
 
@@ -35,7 +35,7 @@ export function uniteSets(parts: readonly CharacterSet[], isNegated: boolean): C
 /** Returns the other characters as a set that is not negated. The set must have only ranges, or only categories. */
 export function complementSet({ ranges, categories }: CharacterSet): CharacterSet {
   if (categories !== 0) return ofCategories(~categories)
-  const gaps = [...ranges, [codePointMax + 1]].map(([first], i): Range => [
+  const gaps = [...ranges, [codePointMax + 1]].map(([first], i): CharacterRange => [
     (ranges[i - 1]?.[1] ?? -1) + 1,
     first - 1,
   ])

@@ -4,7 +4,7 @@
  */
 import type { CharacterSet } from './character-set.js'
 import { buildAsciiBits, type AsciiBits } from './membership.js'
-import type { Anchor, Term } from './parse-pattern.js'
+import type { PatternAnchor, PatternTerm } from './parse-pattern.js'
 
 // prettier-ignore
 export const Kind = {
@@ -15,17 +15,17 @@ const noCharacters: CharacterSet = { ranges: [], categories: 0, isNegated: false
 const noAscii: AsciiBits = [0, 0, 0, 0]
 
 /** All kinds share one class, so that the matcher's loop sees objects of one shape. */
-export class State {
+export class PatternState {
   readonly kind: number
-  next: State
+  next: PatternState
   /** The second way out of a split. */
-  other: State = this
+  other: PatternState = this
   set = noCharacters
   ascii = noAscii
   min = 0
   /** 0 if there is no limit. */
   max = 0
-  /** The position of a lookaround's automaton in {@link Program.looks}. */
+  /** The position of a lookaround's automaton in {@link PatternProgram.looks}. */
   look = 0
 
   /** The remaining fields belong to a running match, which resets them. Time is the number of characters read. */
@@ -38,52 +38,52 @@ export class State {
   oldest = 0
   entryCount = 0
 
-  constructor(kind: number, next?: State) {
+  constructor(kind: number, next?: PatternState) {
     this.kind = kind
     this.next = next ?? this
   }
 }
 
 export interface Automaton {
-  readonly entry: State
+  readonly entry: PatternState
   /** A lookahead reads the text from its end, and so finds all positions where it holds in one pass. */
   readonly isBackward: boolean
   /** A match can begin only where the reading begins. */
   readonly isAnchored: boolean
 }
 
-export interface Program {
+export interface PatternProgram {
   readonly main: Automaton
   /** An inner lookaround comes before the one that contains it. */
   readonly looks: readonly Automaton[]
-  readonly states: readonly State[]
+  readonly states: readonly PatternState[]
 }
 
-export function compilePattern(whole: Term): Program {
-  const states: State[] = []
+export function compilePattern(whole: PatternTerm): PatternProgram {
+  const states: PatternState[] = []
   const looks: Automaton[] = []
-  const lookOf = new Map<Term, number>()
+  const lookOf = new Map<PatternTerm, number>()
   const asciiOf = new Map<CharacterSet, AsciiBits>()
 
-  function add(kind: number, next?: State): State {
-    const state = new State(kind, next)
+  function add(kind: number, next?: PatternState): PatternState {
+    const state = new PatternState(kind, next)
     states.push(state)
     return state
   }
 
-  function split(next: State, other: State): State {
+  function split(next: PatternState, other: PatternState): PatternState {
     const state = add(Kind.split, next)
     state.other = other
     return state
   }
 
-  function automatonOf(term: Term, isBackward: boolean): Automaton {
+  function automatonOf(term: PatternTerm, isBackward: boolean): Automaton {
     const entry = emit(term, add(Kind.match), isBackward)
     return { entry, isBackward, isAnchored: beginsWith(term, isBackward ? 'end' : 'start') }
   }
 
   /** Returns the state from which `term` leads to `next`. */
-  function emit(term: Term, next: State, isBackward: boolean): State {
+  function emit(term: PatternTerm, next: PatternState, isBackward: boolean): PatternState {
     switch (term.kind) {
       case 'characters': {
         if (term.max === 0) return next
@@ -131,7 +131,7 @@ export function compilePattern(whole: Term): Program {
   return { main: automatonOf(whole, false), looks, states }
 }
 
-function beginsWith(term: Term, anchor: Anchor): boolean {
+function beginsWith(term: PatternTerm, anchor: PatternAnchor): boolean {
   if (term.kind === 'anchor') return term.anchor === anchor
   if (term.kind === 'choice') return term.parts.every((part) => beginsWith(part, anchor))
   const first = term.kind === 'sequence' ? term.parts.at(anchor === 'start' ? 0 : -1) : undefined

@@ -8,8 +8,8 @@ import {
   compilePattern,
   Kind,
   type Automaton,
-  type Program,
-  type State,
+  type PatternProgram,
+  type PatternState,
 } from './compile-pattern.js'
 import { isInSet } from './membership.js'
 import { parsePattern } from './parse-pattern.js'
@@ -61,9 +61,9 @@ interface Search {
 }
 
 /** The states to enter at the current position. All scans share the two lists, since most texts are short. */
-const pending: State[] = []
+const pending: PatternState[] = []
 /** The states that need the next character. */
-const waiting: State[] = []
+const waiting: PatternState[] = []
 
 /** Returns true at the first match. With `ends`, it marks the position of every match there instead. */
 function scan(
@@ -80,7 +80,7 @@ function scan(
   let waitingCount = 0
   for (let time = 0; ;) {
     while (pendingCount > 0) {
-      const state = pending[--pendingCount] as State
+      const state = pending[--pendingCount] as PatternState
       moves++
       if (state.enteredAt === time) continue
       state.enteredAt = time
@@ -114,7 +114,7 @@ function scan(
     moves += 1 + (code < 128 ? tested : tested * movesPerSearch)
     waitingCount = 0
     for (let i = 0; i < tested; i++) {
-      const state = waiting[i] as State
+      const state = waiting[i] as PatternState
       const fits =
         code < 128
           ? (((state.ascii[code >>> 5] as number) >>> code) & 1) === 1
@@ -135,7 +135,7 @@ function scan(
   return false
 }
 
-function enterCounter(state: State, time: number): void {
+function enterCounter(state: PatternState, time: number): void {
   if (state.waitingAt !== time) {
     state.first = time
     state.oldest = state.entryCount = 0
@@ -147,7 +147,7 @@ function enterCounter(state: State, time: number): void {
 }
 
 /** Returns the most characters that the counter has read since an entry, within its limit. 0 if no entry is left. */
-function longestCount(state: State, time: number): number {
+function longestCount(state: PatternState, time: number): number {
   if (state.max !== 0 && time - state.first > state.max) {
     if (state.oldest === state.entryCount) return 0
     state.first = (state.entries as number[])[state.oldest++] as number
@@ -155,7 +155,7 @@ function longestCount(state: State, time: number): number {
   return time - state.first
 }
 
-function holdsAt({ kind, look }: State, position: number, { text, holds }: Search): boolean {
+function holdsAt({ kind, look }: PatternState, position: number, { text, holds }: Search): boolean {
   if (kind === Kind.start) return position === 0
   if (kind === Kind.end) return position === text.length
   if (kind === Kind.look || kind === Kind.negatedLook) {
@@ -179,12 +179,12 @@ function codePointBefore(text: string, position: number): number {
 
 /** In states and characters of source. This is about 30 MB, and more than one entry can pay for. */
 const cachedSizeMax = 250_000
-const programs = caches.bounded<string, Program>(
+const programs = caches.bounded<string, PatternProgram>(
   cachedSizeMax,
   ({ states }, source) => states.length + source.length,
 )
 
-function cachedProgram(source: string): Program | undefined {
+function cachedProgram(source: string): PatternProgram | undefined {
   const known = programs.get(source)
   if (known !== undefined) return known
   const parsed = parsePattern(source)

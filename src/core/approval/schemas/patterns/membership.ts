@@ -1,6 +1,6 @@
 /** Tests whether a character is in a set. Only matching needs this, so checking a schema does not load the table. */
 import { caches } from '../../../../base/caches.js'
-import type { CharacterSet, Range } from './character-set.js'
+import type { CharacterSet, CharacterRange } from './character-set.js'
 import { categoryOf } from './unicode-table.js'
 
 export function isInSet({ ranges, categories, isNegated }: CharacterSet, code: number): boolean {
@@ -8,10 +8,10 @@ export function isInSet({ ranges, categories, isNegated }: CharacterSet, code: n
   let high = ranges.length
   while (low < high) {
     const middle = (low + high) >>> 1
-    if ((ranges[middle] as Range)[1] < code) low = middle + 1
+    if ((ranges[middle] as CharacterRange)[1] < code) low = middle + 1
     else high = middle
   }
-  const isInRange = low < ranges.length && (ranges[low] as Range)[0] <= code
+  const isInRange = low < ranges.length && (ranges[low] as CharacterRange)[0] <= code
   return (isInRange || (categories !== 0 && isInCategories(categories, code))) !== isNegated
 }
 

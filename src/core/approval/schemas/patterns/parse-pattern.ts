@@ -15,17 +15,17 @@ import {
   type CharacterSet,
 } from './character-set.js'
 
-export type Anchor = 'start' | 'end' | 'boundary' | 'inside'
+export type PatternAnchor = 'start' | 'end' | 'boundary' | 'inside'
 
 /** `size` is at least the number of states that the term compiles to. */
-export type Term = { readonly size: number } & (
+export type PatternTerm = { readonly size: number } & (
   | ({ readonly kind: 'characters'; readonly set: CharacterSet } & Count)
-  | ({ readonly kind: 'repeat'; readonly body: Term } & Count)
-  | { readonly kind: 'sequence' | 'choice'; readonly parts: readonly Term[] }
-  | { readonly kind: 'anchor'; readonly anchor: Anchor }
+  | ({ readonly kind: 'repeat'; readonly body: PatternTerm } & Count)
+  | { readonly kind: 'sequence' | 'choice'; readonly parts: readonly PatternTerm[] }
+  | { readonly kind: 'anchor'; readonly anchor: PatternAnchor }
   | {
       readonly kind: 'look'
-      readonly body: Term
+      readonly body: PatternTerm
       readonly isAhead: boolean
       readonly isNegated: boolean
     }
@@ -38,7 +38,8 @@ interface Count {
 }
 
 type Parsed =
-  { readonly kind: 'ok'; readonly term: Term } | { readonly kind: 'refused'; readonly why: string }
+  | { readonly kind: 'ok'; readonly term: PatternTerm }
+  | { readonly kind: 'refused'; readonly why: string }
 
 /** Takes time in proportion to the source, because no repeat is written out. `why` follows the name of the field. */
 export function parsePattern(source: string): Parsed {
@@ -53,7 +54,7 @@ export function parsePattern(source: string): Parsed {
 class BadPattern extends Error {}
 
 // prettier-ignore
-const anchors: readonly (readonly [string, Anchor])[] = [
+const anchors: readonly (readonly [string, PatternAnchor])[] = [
   ['^', 'start'], ['$', 'end'], ['\\b', 'boundary'], ['\\B', 'inside'], ['\\A', 'start'], ['\\z', 'end'],
 ]
 
@@ -75,30 +76,34 @@ class Parser {
     this.#source = source
   }
 
-  whole(): Term {
+  whole(): PatternTerm {
     const term = this.#choice(0)
     if (this.#take(')')) this.#refuse('has a ) that closes nothing', 'write \\) for the character')
     return term
   }
 
-  #choice(depth: number): Term {
+  #choice(depth: number): PatternTerm {
     const parts = [this.#sequence(depth)]
     while (this.#take('|')) parts.push(this.#sequence(depth))
     return this.#joined('choice', parts, parts.length - 1)
   }
 
-  #sequence(depth: number): Term {
-    const parts: Term[] = []
+  #sequence(depth: number): PatternTerm {
+    const parts: PatternTerm[] = []
     while (!this.#isAtEnd() && !this.#sees('|') && !this.#sees(')')) parts.push(this.#piece(depth))
     return this.#joined('sequence', parts, parts.length === 0 ? 1 : 0)
   }
 
-  #joined(kind: 'sequence' | 'choice', parts: readonly Term[], ownSize: number): Term {
-    if (parts.length === 1) return parts[0] as Term
+  #joined(
+    kind: 'sequence' | 'choice',
+    parts: readonly PatternTerm[],
+    ownSize: number,
+  ): PatternTerm {
+    if (parts.length === 1) return parts[0] as PatternTerm
     return this.#bounded({ kind, parts, size: parts.reduce((sum, one) => sum + one.size, ownSize) })
   }
 
-  #piece(depth: number): Term {
+  #piece(depth: number): PatternTerm {
     for (const [text, anchor] of anchors) {
       if (this.#take(text)) return { kind: 'anchor', anchor, size: 1 }
     }
@@ -115,7 +120,7 @@ class Parser {
     return this.#bounded({ kind: 'repeat', body, min, max, size: copies * (body.size + 1) })
   }
 
-  #atom(depth: number): Term {
+  #atom(depth: number): PatternTerm {
     if (this.#take('(')) return this.#group(depth + 1)
     if (this.#count() !== undefined) {
       this.#refuse(
@@ -136,7 +141,7 @@ class Parser {
     return typeof found === 'number' ? only(found) : found
   }
 
-  #group(depth: number): Term {
+  #group(depth: number): PatternTerm {
     if (depth > limits.patternDepthMax) {
       this.#refuse(`nests groups deeper than ${limits.patternDepthMax}`, 'use fewer parentheses')
     }
@@ -288,7 +293,7 @@ class Parser {
     return this.#refuse('has a bad character code', 'write \\xHH, \\uHHHH or \\u{H...}')
   }
 
-  #bounded(term: Term): Term {
+  #bounded(term: PatternTerm): PatternTerm {
     if (term.size <= limits.patternStatesMax) return term
     return this.#refuse(
       `has more than ${limits.patternStatesMax} parts when its repeated groups are written out`,

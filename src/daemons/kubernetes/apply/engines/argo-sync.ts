@@ -3,14 +3,14 @@ import { listOf, membersOf, textOf } from '../../../../base/unknown-json.js'
 import type { JsonObject } from '../../../../core/signing/index.js'
 import type { ArgoApplication } from '../../../file-agent/index.js'
 import type { Kubectl, LiveObject } from '../kubectl.js'
-import type { Search } from '../leftovers.js'
+import type { LeftoverSearch } from '../leftovers.js'
 import { at, isAppliedFor, isVersionIn, keyOf } from '../objects.js'
 
 /** Ends a sync of another release as `argocd app terminate-op` does. Returns what holds the Application up, or null. */
 export async function endOutdatedSync(
   kubectl: Kubectl,
   { namespace, name }: ArgoApplication,
-  { target, current, warn }: Omit<Search, 'earlier'>,
+  { target, current, warn }: Omit<LeftoverSearch, 'earlier'>,
 ): Promise<string | null> {
   const reference = {
     apiVersion: 'argoproj.io/v1alpha1',

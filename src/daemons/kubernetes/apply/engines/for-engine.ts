@@ -3,11 +3,11 @@ import {
   hookEventsOf,
   isHook,
   storedObject,
-  type Occasion,
+  type HookOccasion,
 } from '../../../../domain/kubernetes/index.js'
 import { membersOf } from '../../../../base/unknown-json.js'
 import type { JsonObject } from '../../../../core/signing/index.js'
-import type { Attempt, EngineName } from '../../../file-agent/index.js'
+import type { InstallAttempt, EngineName } from '../../../file-agent/index.js'
 import { mustBeKept } from '../leftovers.js'
 import {
   annotated,
@@ -47,7 +47,7 @@ export function isTransient(object: JsonObject): boolean {
 
 export function forEngine(
   objects: readonly JsonObject[],
-  { form, occasion }: Attempt,
+  { form, occasion }: InstallAttempt,
 ): readonly JsonObject[] {
   const common = objects.map(forAll)
   if (form === undefined) return common
@@ -74,7 +74,7 @@ function marked(object: JsonObject, [name, value]: readonly [string, string]): J
 }
 
 /** Helm takes the second attempt of an installation for an upgrade, so a hook that is due gets both events. */
-function forHelm(object: JsonObject, occasion: Occasion): JsonObject {
+function forHelm(object: JsonObject, occasion: HookOccasion): JsonObject {
   const events = hookEventsOf(object)
   const due = ['pre', 'post']
     .filter((phase) => events.includes(`${phase}-${occasion}`))

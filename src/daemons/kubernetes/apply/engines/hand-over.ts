@@ -19,7 +19,7 @@ import {
   referenceTo,
   union,
 } from '../objects.js'
-import type { Obstacle, Undelivered } from '../rollout.js'
+import type { ReleaseObstacle, Undelivered } from '../rollout.js'
 import { endangeredSecret } from './engine-marks.js'
 import { engineOf } from './helm-command.js'
 import { Helm, type HelmOptions } from './helm.js'
@@ -35,7 +35,7 @@ export interface HandOverOptions extends HelmOptions, OfferOptions {
   /** No release of this agent has rolled out yet. */
   readonly isFirst: boolean
   readonly signal: AbortSignal
-  readonly blocked: (obstacle: Obstacle) => void
+  readonly blocked: (obstacle: ReleaseObstacle) => void
 }
 
 /** Each attempt of Helm adds to its history, so attempts become rare. */

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { isHook } from '../../../../domain/kubernetes/index.js'
 import { membersOf, textOf } from '../../../../base/unknown-json.js'
 import type { JsonObject } from '../../../../core/signing/index.js'
-import type { Attempt, EngineName, EnginePlan } from '../../../file-agent/index.js'
+import type { InstallAttempt, EngineName, EnginePlan } from '../../../file-agent/index.js'
 import type { LiveObject } from '../kubectl.js'
 import { liveDifference } from '../live-difference.js'
 import {
@@ -14,7 +14,7 @@ import {
   keyOf,
   kindOf,
   liveOf,
-  nameOf,
+  liveObjectName,
 } from '../objects.js'
 import { failureOf, hasCompleted } from '../rollout-state.js'
 import { isWrittenBy } from './engine-marks.js'
@@ -25,13 +25,13 @@ import { withPresentSize } from './unchangeable.js'
 
 export interface OfferOptions {
   readonly current: readonly JsonObject[]
-  readonly attempt: Attempt
+  readonly attempt: InstallAttempt
   readonly isRollback: boolean
   /** The uids of the Jobs and Pods that were seen to complete before. */
   readonly knownRuns: readonly string[]
 }
 
-export type Offer =
+export type EngineOffer =
   | { readonly kind: 'whole'; readonly objects: readonly JsonObject[] }
   /** The hooks of a rollback follow when this one has ended. */
   | { readonly kind: 'part'; readonly objects: readonly JsonObject[]; readonly hook: LiveObject }
@@ -48,7 +48,7 @@ export function isRunning(live: LiveObject): boolean {
 }
 
 export function stillRunning(hook: LiveObject): string {
-  const { kind, namespace, name } = nameOf(hook)
+  const { kind, namespace, name } = liveObjectName(hook)
   return `${keyOf(hook)} is still running, and the agent waits for it. If it is stuck, run \`kubectl delete ${kind.toLowerCase()} ${name} --namespace ${namespace}\``
 }
 
@@ -68,7 +68,7 @@ export class Offers {
   }
 
   /** `found` has at least this release's hooks and the Jobs and Pods of any release. In a rollback it has all objects. */
-  async choose(found: readonly LiveObject[]): Promise<Offer> {
+  async choose(found: readonly LiveObject[]): Promise<EngineOffer> {
     const { current, isRollback } = this.#options
     this.#noteEnds(found)
     const engine = engineOf(this.#plan) ?? this.#engineSeenIn(found)

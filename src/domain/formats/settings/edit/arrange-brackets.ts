@@ -1,20 +1,20 @@
 /** Adds, removes and moves entries that stand between brackets, with commas: in JSON, TOML and YAML's flow style. */
-import { arrangeLines, type Entry } from './arrange-lines.js'
+import { arrangeLines, type LineEntry } from './arrange-lines.js'
 import { unmovedOf } from './match.js'
-import { replace, type Source, type Span } from './source.js'
+import { replace, type EditedSource, type LineSpan } from './source.js'
 
 /** The span includes the brackets. */
-export interface Brackets extends Span {
-  readonly items: readonly Span[]
+export interface Brackets extends LineSpan {
+  readonly items: readonly LineSpan[]
 }
 
-interface Item extends Span {
+interface Item extends LineSpan {
   /** The offset after its comma, or `end` if it has none. */
   readonly after: number
 }
 
 /** True if the brackets span several lines, and no item shares a line with anything but comments. */
-export function hasItemsOnOwnLines(source: Source, brackets: Brackets): boolean {
+export function hasItemsOnOwnLines(source: EditedSource, brackets: Brackets): boolean {
   return (
     source.lineAt(brackets.start).end < brackets.end &&
     itemsOf(source, brackets).every(
@@ -26,9 +26,9 @@ export function hasItemsOnOwnLines(source: Source, brackets: Brackets): boolean 
 
 /** Returns the new text of `brackets`. `step` is one level of indentation, and `space` follows a new comma. */
 export function arrangeBrackets(
-  source: Source,
+  source: EditedSource,
   brackets: Brackets,
-  entries: readonly Entry[],
+  entries: readonly LineEntry[],
   { step = '  ', space = ' ' } = {},
 ): string {
   if (entries.length === brackets.items.length && entries.every(({ from }, at) => from === at)) {
@@ -40,7 +40,7 @@ export function arrangeBrackets(
   const items = itemsOf(source, brackets)
   const last = items.at(-1)
   const commas = last !== undefined && last.after > last.end ? entries.length : entries.length - 1
-  const withCommas = entries.map(({ from, text }, at): Entry => {
+  const withCommas = entries.map(({ from, text }, at): LineEntry => {
     const item = items[from ?? -1]
     const gap = item === undefined ? '' : source.text.slice(item.end, item.after - 1)
     return { from, text: text + gap + (at < commas ? ',' : '') }
@@ -51,7 +51,7 @@ export function arrangeBrackets(
   return text.replace(/^(.)\s+(.)$/, '$1$2')
 }
 
-function itemsOf(source: Source, brackets: Brackets): readonly Item[] {
+function itemsOf(source: EditedSource, brackets: Brackets): readonly Item[] {
   return brackets.items.map(({ start, end }, at) => {
     const gap = source.code.slice(end, brackets.items[at + 1]?.start ?? brackets.end)
     return { start, end, after: end + gap.indexOf(',') + 1 }
@@ -59,16 +59,16 @@ function itemsOf(source: Source, brackets: Brackets): readonly Item[] {
 }
 
 function lineByLine(
-  source: Source,
-  brackets: Span,
+  source: EditedSource,
+  brackets: LineSpan,
   items: readonly Item[],
-  entries: readonly Entry[],
+  entries: readonly LineEntry[],
   step: string,
 ): string {
   const opening = source.lineAt(brackets.start)
   const indent =
     items[0] === undefined ? opening.indent + step : source.lineAt(items[0].start).indent
-  const lines = entries.map(({ from, text }): Entry => {
+  const lines = entries.map(({ from, text }): LineEntry => {
     const item = items[from ?? -1]
     if (item === undefined)
       return { from, text: `${indent}${text.replaceAll('\n', `\n${indent}`)}\n` }
@@ -84,10 +84,10 @@ function lineByLine(
 
 /** Where items share lines, a comment may be about any of them. So comments and line breaks stay where they are. */
 function inRows(
-  source: Source,
-  brackets: Span,
+  source: EditedSource,
+  brackets: LineSpan,
   items: readonly Item[],
-  entries: readonly Entry[],
+  entries: readonly LineEntry[],
   space: string,
 ): string {
   const unmoved = unmovedOf(entries.map(({ from }) => from))

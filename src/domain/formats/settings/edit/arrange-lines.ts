@@ -1,9 +1,16 @@
 /** Adds, removes and moves entries that have whole lines to themselves: settings, items and sections. */
 import { unmovedOf } from './match.js'
-import { applyEdits, insert, replace, type Edit, type Source, type Span } from './source.js'
+import {
+  applyEdits,
+  insert,
+  replace,
+  type SourceEdit,
+  type EditedSource,
+  type LineSpan,
+} from './source.js'
 
 /** An entry as it should be. */
-export interface Entry {
+export interface LineEntry {
   /** Its position among the old entries, unless it is new. */
   readonly from: number | undefined
   readonly text: string
@@ -23,11 +30,11 @@ interface Room {
  * nothing tells its description from a heading or from a setting that is commented out.
  */
 export function arrangeLines(
-  source: Source,
-  old: readonly Span[],
-  entries: readonly Entry[],
+  source: EditedSource,
+  old: readonly LineSpan[],
+  entries: readonly LineEntry[],
   room: Room,
-): readonly Edit[] {
+): readonly SourceEdit[] {
   const origins = entries.map(({ from }) => from)
   const [kept, unmoved] = [new Set(origins), unmovedOf(origins)]
   const blocks = old.map(({ start, end }, at) => ({
@@ -39,7 +46,7 @@ export function arrangeLines(
   const standsApart = ({ top, end }: (typeof blocks)[number]): boolean =>
     isBlank(top - 1) && isBlank(end)
   const firstUnmoved = old.findIndex((_, at) => unmoved.has(at))
-  const edits: Edit[] = []
+  const edits: SourceEdit[] = []
 
   for (const [at, block] of blocks.entries()) {
     if (unmoved.has(at)) continue
@@ -71,20 +78,20 @@ export function arrangeLines(
 
 /** A section of INI or TOML. */
 export interface Section {
-  readonly header: Span
-  readonly settings: readonly Span[]
+  readonly header: LineSpan
+  readonly settings: readonly LineSpan[]
 }
 
 /** A section as it should be. `text` is the header of a new one. */
-export interface SectionEntry extends Entry {
-  readonly settings: readonly Entry[]
+export interface SectionEntry extends LineEntry {
+  readonly settings: readonly LineEntry[]
 }
 
 /** Returns the whole text. A section reaches to the comments above the next header. */
 export function arrangeSections(
-  source: Source,
-  old: { readonly settings: readonly Span[]; readonly sections: readonly Section[] },
-  wanted: { readonly settings: readonly Entry[]; readonly sections: readonly SectionEntry[] },
+  source: EditedSource,
+  old: { readonly settings: readonly LineSpan[]; readonly sections: readonly Section[] },
+  wanted: { readonly settings: readonly LineEntry[]; readonly sections: readonly SectionEntry[] },
 ): string {
   const endBefore = (next: Section | undefined): number => {
     let end = next === undefined ? source.text.length : source.startOfComments(next.header.start, 0)
@@ -95,7 +102,7 @@ export function arrangeSections(
     start: header.start,
     end: endBefore(old.sections[at + 1]),
   }))
-  const sections = wanted.sections.map(({ from, text, settings }): Entry => {
+  const sections = wanted.sections.map(({ from, text, settings }): LineEntry => {
     const [section, span] = [old.sections[from ?? -1], spans[from ?? -1]]
     if (section === undefined || span === undefined) {
       return { from, text: text + settings.map((setting) => setting.text).join('') }

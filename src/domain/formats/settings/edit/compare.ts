@@ -1,12 +1,12 @@
 /** Compares what a file has with what it should have. */
 import { looksLikeOtherType, looksWhole } from '../../../../core/approval/index.js'
-import { isRawMap, Plain, type RawMap, type RawValue } from '../raw-value.js'
-import { isList, type Place } from '../write/places.js'
+import { isRawMap, PlainValue, type RawMap, type RawValue } from '../raw-value.js'
+import { isList, type WrittenPlace } from '../write/places.js'
 
-export type Collection = RawMap | readonly RawValue[]
-export type Scalar = Exclude<RawValue, Collection>
+export type EditedCollection = RawMap | readonly RawValue[]
+export type Scalar = Exclude<RawValue, EditedCollection>
 
-export const isCollection = (value: RawValue): value is Collection =>
+export const isCollection = (value: RawValue): value is EditedCollection =>
   isRawMap(value) || isList(value)
 
 export const isFilled = (value: RawValue): boolean =>
@@ -15,8 +15,8 @@ export const isFilled = (value: RawValue): boolean =>
 export const areOfOneKind = (one: RawValue, other: RawValue): boolean =>
   isRawMap(one) ? isRawMap(other) : isList(one) && isList(other)
 
-export const valueOf = (scalar: Scalar): Plain['value'] =>
-  scalar instanceof Plain ? scalar.value : scalar
+export const valueOf = (scalar: Scalar): PlainValue['value'] =>
+  scalar instanceof PlainValue ? scalar.value : scalar
 
 /** Returns what a format without types holds for a scalar. */
 export const wordOf = (scalar: Scalar): string | null => {
@@ -30,7 +30,7 @@ export function signatureOf(value: RawValue): string {
   if (isRawMap(value)) {
     return `{${Array.from(value, ([name, item]) => JSON.stringify(name) + signatureOf(item)).join()}}`
   }
-  if (!(value instanceof Plain)) return JSON.stringify(value)
+  if (!(value instanceof PlainValue)) return JSON.stringify(value)
   if (typeof value.value === 'string' && looksLikeOtherType(value.text)) return `~${value.text}`
   if (typeof value.value !== 'number') return JSON.stringify(value.value)
   return `~${value.value}${looksWhole(value.value) && /[.e]/i.test(value.text) ? ' float' : ''}`
@@ -44,12 +44,12 @@ export function findDifference(
   found: RawValue | undefined,
   wanted: RawValue | undefined,
   isTyped: boolean,
-): Place | undefined {
+): WrittenPlace | undefined {
   if (found === undefined || wanted === undefined) return []
   if (!isCollection(found) && !isCollection(wanted)) {
     // An import reads an unquoted number as a string if the active value is one.
     const isKeptAsText =
-      found instanceof Plain && wanted instanceof Plain && found.text === wanted.value
+      found instanceof PlainValue && wanted instanceof PlainValue && found.text === wanted.value
     const read = isTyped ? valueOf : wordOf
     return isKeptAsText || read(found) === read(wanted) ? undefined : []
   }

@@ -7,12 +7,15 @@ import { jsonLines, jsonText } from '../write/write-json.js'
 import { arrangeBrackets, hasItemsOnOwnLines } from './arrange-brackets.js'
 import { areOfOneKind, isCollection, isFilled, isSame } from './compare.js'
 import { matchMembers } from './match.js'
-import { applyEdits, replace, Source, type Span } from './source.js'
+import { applyEdits, replace, EditedSource, type LineSpan } from './source.js'
 
 export function editJson(text: string, found: RawValue, wanted: RawValue): string {
   if (text.trim() === '') return joinLines(jsonLines(wanted))
   const { body, tokens = [] } = parseJsonWithTokens(text)
-  const source = new Source(text, tokens.filter(({ type }) => type.endsWith('Comment')).map(spanOf))
+  const source = new EditedSource(
+    text,
+    tokens.filter(({ type }) => type.endsWith('Comment')).map(spanOf),
+  )
   const [first] = itemsOf(body)
   const step = (first && source.lineAt(first.start).indent) || '  '
   const colon = tokens.find(({ type }) => type === 'Colon')
@@ -60,12 +63,12 @@ export function editJson(text: string, found: RawValue, wanted: RawValue): strin
   }
 }
 
-const spanOf = ({ loc }: Pick<Node, 'loc'>): Span => ({
+const spanOf = ({ loc }: Pick<Node, 'loc'>): LineSpan => ({
   start: loc.start.offset,
   end: loc.end.offset,
 })
 
-function itemsOf(node: ValueNode): readonly (Span & { readonly value: ValueNode })[] {
+function itemsOf(node: ValueNode): readonly (LineSpan & { readonly value: ValueNode })[] {
   const items = node.type === 'Object' ? node.members : node.type === 'Array' ? node.elements : []
   return items.map((item) => ({ ...spanOf(item), value: item.value }))
 }

@@ -5,18 +5,18 @@ import type { LineSetting } from '../line-setting.js'
 import { isRawMap, type RawMap, type RawValue } from '../raw-value.js'
 import { lineReaders } from '../read-lines.js'
 import { spellingOf } from '../spelling.js'
-import { cannotHold, namesOf, type Place } from '../write/places.js'
+import { cannotHold, namesOf, type WrittenPlace } from '../write/places.js'
 import { propertiesKey } from '../write/write-properties.js'
-import { arrangeLines, arrangeSections, type Entry } from './arrange-lines.js'
+import { arrangeLines, arrangeSections, type LineEntry } from './arrange-lines.js'
 import { isCollection, valueOf, wordOf } from './compare.js'
 import { spellingsIn } from './line-values.js'
 import { match } from './match.js'
-import { applyEdits, Source, spansOf, withBlanks, type Span } from './source.js'
+import { applyEdits, EditedSource, spansOf, withBlanks, type LineSpan } from './source.js'
 
 type LineFormat = keyof typeof lineReaders
 
 /** A setting with its whole lines. */
-type Located = LineSetting & Span
+type Located = LineSetting & LineSpan
 
 /** What stands around a value in its line. */
 interface Frame {
@@ -39,7 +39,7 @@ export function editLines(text: string, format: LineFormat, tree: RawValue): str
   const { settings, headers = new Map<string, number>() } = lineReaders[format](text)
   // Only INI has comments between the lines of a value.
   const values = format === 'ini' ? [] : settings.map(({ span }) => span)
-  const source = new Source(text, spansOf(withBlanks(text, values), comments[format]))
+  const source = new EditedSource(text, spansOf(withBlanks(text, values), comments[format]))
   const lines = spansOf(text, /[^\n]*\n/g)
   const startOf = (line: number): number => lines[line - 1]?.start ?? 0
   const located = settings.map((setting) => ({
@@ -81,12 +81,12 @@ export function editLines(text: string, format: LineFormat, tree: RawValue): str
 }
 
 class LineEditor {
-  readonly #source: Source
+  readonly #source: EditedSource
   readonly #format: LineFormat
   /** The style for a setting that has no neighbour to follow. */
   readonly #usual: Frame
 
-  constructor(source: Source, format: LineFormat, all: readonly Located[]) {
+  constructor(source: EditedSource, format: LineFormat, all: readonly Located[]) {
     this.#source = source
     this.#format = format
     const model = all.find(({ text }) => /^./.test(text))
@@ -99,11 +99,11 @@ class LineEditor {
     old: readonly Located[],
     wanted: RawMap,
     names: readonly string[],
-    outer: Place,
-  ): readonly Entry[] {
+    outer: WrittenPlace,
+  ): readonly LineEntry[] {
     const positions = new Map(old.map(({ name }, at) => [name, at]))
     let neighbour = old[0] === undefined ? this.#usual : this.#frameOf(old[0])
-    const entries = names.map((name, at): Entry => {
+    const entries = names.map((name, at): LineEntry => {
       const from = positions.get(name)
       const setting = old[from ?? -1]
       if (setting !== undefined) neighbour = this.#frameOf(setting)
@@ -121,7 +121,7 @@ class LineEditor {
     frame: Frame,
     wanted: RawMap,
     name: string,
-    outer: Place,
+    outer: WrittenPlace,
   ): string {
     const format = this.#format
     const refuse = (why: string): Error => cannotHold(format, [...outer, name], why)
@@ -219,10 +219,10 @@ class LineEditor {
   }
 
   /** Edits a value of several lines line by line, so that the comments between them stay. */
-  #withInnerComments(old: Span, line: string): string {
+  #withInnerComments(old: LineSpan, line: string): string {
     if (this.#source.commentLinesIn(old) === '') return line
     const text = this.#source.slice(old)
-    const source = new Source(text, spansOf(text, comments.ini))
+    const source = new EditedSource(text, spansOf(text, comments.ini))
     const [first = '', ...further] = line.split(/(?<=\n)/)
     const spans = spansOf(text, /[^\n]*\n/g).filter(
       ({ start }) => start > 0 && source.lineAt(start).kind !== 'comment',
@@ -243,7 +243,7 @@ class LineEditor {
 }
 
 /** In INI, a setting that is indented deeper than the one before it would continue that one's value. */
-function withoutContinuing(entries: readonly Entry[]): readonly Entry[] {
+function withoutContinuing(entries: readonly LineEntry[]): readonly LineEntry[] {
   let deepest = Infinity
   return entries.map(({ from, text }) => {
     const indent = text.search(/\S/)

@@ -2,9 +2,9 @@
 import { CountersignError } from '../../../../base/errors.js'
 import { badInput } from '../../../../base/failures.js'
 import { looksLikeJson } from '../../documents/read-document.js'
-import { documentBytesMax, exactTextOf, textOf } from '../../documents/read-text.js'
+import { documentBytesMax, exactTextOf, decodeFile } from '../../documents/read-text.js'
 import { formatOf, type SettingsFormat } from '../formats.js'
-import { isRawMap, ParseError, Plain, type RawValue } from '../raw-value.js'
+import { isRawMap, ParseError, PlainValue, type RawValue } from '../raw-value.js'
 import { readJson } from '../read-json.js'
 import { parseValues } from '../read-values.js'
 import { cannotHold, namesOf, placeText, Unwritable } from '../write/places.js'
@@ -31,7 +31,7 @@ export function editSettings(
   const format = given ?? formatOf(name) ?? 'env'
   const isTyped = format === 'json' || format === 'yaml' || format === 'toml'
   const read = (from: Uint8Array): RawValue =>
-    parseValues((format === 'text' ? exactTextOf : textOf)(from, name), format, undefined, true)
+    parseValues((format === 'text' ? exactTextOf : decodeFile)(from, name), format, undefined, true)
   try {
     const found = read(bytes)
     if (found === null && (wanted === null || isSame(new Map(), wanted))) return bytes
@@ -79,7 +79,7 @@ function resultsOf(
   name: string,
 ): readonly Uint8Array[] {
   if (format === 'text') return [new TextEncoder().encode(writeSettings(wanted, format))]
-  const text = textOf(bytes, name)
+  const text = decodeFile(bytes, name)
   const isOpen = text !== '' && !text.endsWith('\n')
   const edited = editText(isOpen ? `${text}\n` : text, format, found, wanted)
   // Our reader adds a missing last line break to a block scalar, but other readers of YAML do not.
@@ -126,7 +126,7 @@ function withData(manifest: RawValue, wanted: RawValue): RawValue {
     if (text === null) throw cannotHold('configmap', [name], 'its data are strings')
     const before = isRawMap(old) ? old.get(name) : undefined
     if (before === undefined) return [keyOf([name]), text]
-    return [name, before instanceof Plain && before.text === text ? before : text]
+    return [name, before instanceof PlainValue && before.text === text ? before : text]
   })
   return new Map(fields).set('data', new Map(data))
 }

@@ -1,19 +1,19 @@
 /** Edits TOML. A table keeps its form, so a new value goes before the headers of its table whatever the wanted order. */
-import { isRawMap, Plain, type RawMap, type RawValue } from '../raw-value.js'
+import { isRawMap, PlainValue, type RawMap, type RawValue } from '../raw-value.js'
 import { readToml } from '../read-toml.js'
-import { isList, namesOf, type Place } from '../write/places.js'
+import { isList, namesOf, type WrittenPlace } from '../write/places.js'
 import { doubleQuoted } from '../write/write-json.js'
 import { isTables, keyOf, tomlValue } from '../write/write-toml.js'
 import { arrangeBrackets } from './arrange-brackets.js'
-import { arrangeSections, type Entry, type SectionEntry } from './arrange-lines.js'
+import { arrangeSections, type LineEntry, type SectionEntry } from './arrange-lines.js'
 import { findDifference, isFilled, isSame } from './compare.js'
 import { matchMembers } from './match.js'
-import { replace, type Source, type Span } from './source.js'
-import { newTable, outlineToml, type Table, type Tables, type Value } from './toml-outline.js'
+import { replace, type EditedSource, type LineSpan } from './source.js'
+import { newTable, outlineToml, type TomlTable, type Tables, type Value } from './toml-outline.js'
 
 /** What a table or one of its members puts into the file. */
 interface Parts {
-  readonly settings: readonly Entry[]
+  readonly settings: readonly LineEntry[]
   readonly sections: readonly SectionEntry[]
 }
 
@@ -38,10 +38,10 @@ export function editToml(text: string, found: RawValue, wanted: RawValue): strin
   return arrangeSections(source, outline, top)
 
   function editTable(
-    table: Table,
+    table: TomlTable,
     old: RawValue,
     members: RawMap,
-    place: Place,
+    place: WrittenPlace,
     scope: Scope,
   ): Parts {
     const prefersInline =
@@ -85,10 +85,10 @@ export function editToml(text: string, found: RawValue, wanted: RawValue): strin
   }
 
   function editTables(
-    known: Table | Tables | undefined,
+    known: TomlTable | Tables | undefined,
     old: RawValue,
     items: readonly RawMap[],
-    place: Place,
+    place: WrittenPlace,
   ): readonly SectionEntry[] {
     const [tables, before] = [known?.kind === 'tables' ? known.items : [], isList(old) ? old : []]
     return interleave(
@@ -102,10 +102,10 @@ export function editToml(text: string, found: RawValue, wanted: RawValue): strin
   }
 
   function editSection(
-    table: Table,
+    table: TomlTable,
     old: RawValue,
     members: RawMap,
-    place: Place,
+    place: WrittenPlace,
   ): readonly SectionEntry[] {
     const { header = -1 } = table
     const scope = scopeOf(source, outline.sections[header]?.settings ?? [])
@@ -125,7 +125,7 @@ export function editToml(text: string, found: RawValue, wanted: RawValue): strin
     )
   }
 
-  function editValue(node: Value, old: RawValue, value: RawValue, place: Place): string {
+  function editValue(node: Value, old: RawValue, value: RawValue, place: WrittenPlace): string {
     if (isSame(old, value)) return source.slice(node)
     if (node.table !== undefined && isRawMap(value) && isFilled(old)) {
       const { settings } = editTable(node.table, old, value, place, { lead: '', isInline: true })
@@ -146,7 +146,7 @@ export function editToml(text: string, found: RawValue, wanted: RawValue): strin
   }
 
   /** A string gets the quotes of `model` if they can hold it. */
-  function valueLike({ start }: Span, value: RawValue, place: Place): string {
+  function valueLike({ start }: LineSpan, value: RawValue, place: WrittenPlace): string {
     const [opening] = /^(?:'''|""")\n?|^'/.exec(text.slice(start, start + 4)) ?? []
     if (typeof value !== 'string' || opening === undefined) return tomlValue(value, place)
     if (opening === "'") return /['\p{Cc}]/u.test(value) ? doubleQuoted(value) : `'${value}'`
@@ -166,12 +166,12 @@ function withoutLossyMarks(value: RawValue): RawValue {
   if (isList(value)) return value.map(withoutLossyMarks)
   if (isRawMap(value))
     return new Map(Array.from(value, ([name, item]) => [name, withoutLossyMarks(item)]))
-  if (!(value instanceof Plain) || typeof value.value !== 'string') return value
+  if (!(value instanceof PlainValue) || typeof value.value !== 'string') return value
   const read = namesOf('toml', readToml(`value = ${tomlValue(value, [])}`)).get('value')
   return findDifference(read, value, true) === undefined ? value : value.value
 }
 
-function scopeOf(source: Source, [first]: readonly Span[]): Scope {
+function scopeOf(source: EditedSource, [first]: readonly LineSpan[]): Scope {
   return { lead: first === undefined ? '' : source.lineAt(first.start).indent, isInline: false }
 }
 
@@ -179,7 +179,7 @@ function scopeOf(source: Source, [first]: readonly Span[]): Scope {
  * Returns from which member on a new table gets a header: after one that has a header, or after the last value. Beside
  * inline tables, such as the dependencies in `Cargo.toml`, a new table is inline too.
  */
-function firstHeaderIn(table: Table, members: RawMap, prefersInline: boolean): number {
+function firstHeaderIn(table: TomlTable, members: RawMap, prefersInline: boolean): number {
   let first = 0
   for (const [at, [name, value]] of [...members].entries()) {
     const known = table.members.get(name)
@@ -197,7 +197,9 @@ function firstHeaderIn(table: Table, members: RawMap, prefersInline: boolean): n
  * Joins the entries of a table's members. A file may scatter them, as in `[a.x]`, `[b]`, `[a.y]`. If the members still
  * begin in the right order, each keeps the positions that it had.
  */
-function interleave<Each extends Entry>(members: readonly (readonly Each[])[]): readonly Each[] {
+function interleave<Each extends LineEntry>(
+  members: readonly (readonly Each[])[],
+): readonly Each[] {
   const positions = members.map((entries) =>
     entries.flatMap(({ from }) => from ?? []).sort((a, b) => a - b),
   )

@@ -3,14 +3,21 @@
  * merge key stays wherever it still gives the wanted value, and no edit reaches another place through one.
  */
 import { isAlias, isCollection as isCollectionNode, isScalar, isSeq, type ParsedNode } from 'yaml'
-import { isRawMap, Plain, type RawMap, type RawValue } from '../raw-value.js'
+import { isRawMap, PlainValue, type RawMap, type RawValue } from '../raw-value.js'
 import { isMergeKey, readYamlNodes, type YamlNodes } from '../read-yaml.js'
 import { isBare } from '../write/write-yaml.js'
 import { arrangeBrackets } from './arrange-brackets.js'
-import { arrangeLines, type Entry } from './arrange-lines.js'
-import { areOfOneKind, isCollection, isFilled, isSame, type Collection } from './compare.js'
-import { matchMembers, type Member } from './match.js'
-import { applyEdits, insert, replace, type Edit, type Source, type Span } from './source.js'
+import { arrangeLines, type LineEntry } from './arrange-lines.js'
+import { areOfOneKind, isCollection, isFilled, isSame, type EditedCollection } from './compare.js'
+import { matchMembers, type MatchedMember } from './match.js'
+import {
+  applyEdits,
+  insert,
+  replace,
+  type SourceEdit,
+  type EditedSource,
+  type LineSpan,
+} from './source.js'
 import {
   blockScalarOf,
   isBlockCollection,
@@ -18,8 +25,8 @@ import {
   slotsOf,
   spanOf,
   type CollectionNode,
-  type Outline,
-  type Slot,
+  type YamlOutline,
+  type YamlSlot,
 } from './yaml-outline.js'
 import {
   blockEntry,
@@ -47,18 +54,18 @@ function documentOf(value: RawValue): string {
 }
 
 class YamlEditor {
-  readonly #outline: Outline
-  readonly #source: Source
+  readonly #outline: YamlOutline
+  readonly #source: EditedSource
   readonly #values: YamlNodes['values']
   readonly #anchors = new Map<string, RawValue>()
 
-  constructor(outline: Outline, values: YamlNodes['values']) {
+  constructor(outline: YamlOutline, values: YamlNodes['values']) {
     this.#outline = outline
     this.#source = outline.source
     this.#values = values
   }
 
-  editTop(top: ParsedNode, wanted: RawValue): readonly Edit[] {
+  editTop(top: ParsedNode, wanted: RawValue): readonly SourceEdit[] {
     const lines = this.#source.linesOf(spanOf(top))
     const comment = this.#source.commentAfter(lines.start).trimStart()
     const kept = isBlockCollection(top) || comment === '' ? '' : `${comment}\n`
@@ -75,7 +82,7 @@ class YamlEditor {
     wanted: RawValue,
     limit: number,
     isInFlow: boolean,
-  ): readonly Edit[] | undefined {
+  ): readonly SourceEdit[] | undefined {
     const old = this.#valueOf(node)
     if (!isCollectionNode(node)) {
       if (!isSame(old, wanted)) return undefined
@@ -90,13 +97,13 @@ class YamlEditor {
     return [replace(spanOf(node), this.#editFlow(node, wanted))]
   }
 
-  #editBlock(node: CollectionNode, wanted: Collection, limit: number): readonly Edit[] {
+  #editBlock(node: CollectionNode, wanted: EditedCollection, limit: number): readonly SourceEdit[] {
     const slots = slotsOf(node)
     const column = this.#columnOf(slots[0]?.start ?? 0)
     const spans = slots.map((slot) => this.#linesOf(slot, column))
     const entries = Array.from(
       this.#members(node, slots, wanted),
-      ({ step, value, from }): Entry => {
+      ({ step, value, from }): LineEntry => {
         const [slot, span] = [slots[from ?? -1], spans[from ?? -1]]
         if (slot === undefined || span === undefined) {
           const label = isRawMap(wanted) ? `${keyIn(wanted, String(step), false)}:` : '-'
@@ -115,11 +122,11 @@ class YamlEditor {
     return arrangeLines(this.#source, spans, entries, { start: limit })
   }
 
-  #editFlow(node: CollectionNode, wanted: Collection): string {
+  #editFlow(node: CollectionNode, wanted: EditedCollection): string {
     const items = slotsOf(node)
     const entries = Array.from(
       this.#members(node, items, wanted),
-      ({ step, value, from }): Entry => {
+      ({ step, value, from }): LineEntry => {
         const slot = items[from ?? -1]
         if (slot !== undefined)
           return { from, text: this.#source.slice(slot, this.#editSlot(slot, wanted, value, true)) }
@@ -135,9 +142,13 @@ class YamlEditor {
   }
 
   /** Yields one member after the other, because a merge key may use an anchor of a member before it. */
-  *#members(node: CollectionNode, slots: readonly Slot[], wanted: Collection): Generator<Member> {
+  *#members(
+    node: CollectionNode,
+    slots: readonly YamlSlot[],
+    wanted: EditedCollection,
+  ): Generator<MatchedMember> {
     if (!isRawMap(wanted)) {
-      yield* matchMembers(this.#values.get(node) as Collection, wanted)
+      yield* matchMembers(this.#values.get(node) as EditedCollection, wanted)
       return
     }
     const mergeAt = slots.findIndex(({ key }) => isMergeKey(key))
@@ -172,7 +183,12 @@ class YamlEditor {
     )
   }
 
-  #editSlot(slot: Slot, outer: Collection, wanted: RawValue, isInFlow: boolean): readonly Edit[] {
+  #editSlot(
+    slot: YamlSlot,
+    outer: EditedCollection,
+    wanted: RawValue,
+    isInFlow: boolean,
+  ): readonly SourceEdit[] {
     const { key, node } = slot
     const ofKey = key !== undefined && isRawMap(outer) ? this.#editKey(key, outer) : []
     const limit = this.#source.lineAt(slot.start).start
@@ -183,16 +199,16 @@ class YamlEditor {
     return [...ofKey, ...edits]
   }
 
-  #editKey(key: ParsedNode, mapping: RawMap): readonly Edit[] {
+  #editKey(key: ParsedNode, mapping: RawMap): readonly SourceEdit[] {
     const old = this.#values.get(key) ?? null
     const name = nameOf(old)
     if (key.anchor !== undefined) this.#anchors.set(key.anchor, old)
     const stays =
-      isSame(this.#valueOf(key), old) && (old instanceof Plain || !isBare(mapping, name))
+      isSame(this.#valueOf(key), old) && (old instanceof PlainValue || !isBare(mapping, name))
     return stays ? [] : [replace(spanOf(key), keyIn(mapping, name, true))]
   }
 
-  #replaceInFlow({ key, node, afterSign, end }: Slot, wanted: RawValue): Edit {
+  #replaceInFlow({ key, node, afterSign, end }: YamlSlot, wanted: RawValue): SourceEdit {
     const text = inlineValue(wanted, true, this.#quoteOf(node))
     const [start] = node.range
     if (
@@ -207,7 +223,7 @@ class YamlEditor {
     }
   }
 
-  #replaceInBlock(slot: Slot, wanted: RawValue): Edit {
+  #replaceInBlock(slot: YamlSlot, wanted: RawValue): SourceEdit {
     const source = this.#source
     const { node, afterSign } = slot
     const { head, body } = this.#spell(slot, wanted)
@@ -229,7 +245,7 @@ class YamlEditor {
     }
   }
 
-  #spell({ key, node, start }: Slot, wanted: RawValue): Block {
+  #spell({ key, node, start }: YamlSlot, wanted: RawValue): Block {
     const { steps } = this.#outline
     const column = this.#columnOf(start)
     const old = blockScalarOf(node)
@@ -259,7 +275,7 @@ class YamlEditor {
   }
 
   /** An entry includes the comments right below it that are indented deeper, such as members that are commented out. */
-  #linesOf(slot: Slot, column: number): Span {
+  #linesOf(slot: YamlSlot, column: number): LineSpan {
     const { start, end } = this.#source.linesOf(slot)
     let next = this.#source.lineAt(end)
     while (next.kind === 'comment' && next.indent.length > column)
@@ -286,7 +302,7 @@ class YamlEditor {
 }
 
 const nameOf = (key: RawValue | undefined): string =>
-  key instanceof Plain ? key.text : typeof key === 'string' ? key : ''
+  key instanceof PlainValue ? key.text : typeof key === 'string' ? key : ''
 
 const anchorOf = ({ anchor }: ParsedNode): string => (anchor === undefined ? '' : ` &${anchor}`)
 

@@ -1,11 +1,11 @@
 /** Finds out which of the new members, items or lines continue which of the old ones. A full diff would be quadratic. */
 import { isRawMap, type RawValue } from '../raw-value.js'
-import { signatureOf, type Collection } from './compare.js'
+import { signatureOf, type EditedCollection } from './compare.js'
 
 /** For each new position the old one, or undefined for something new. */
 type Origins = readonly (number | undefined)[]
 
-export interface Member {
+export interface MatchedMember {
   /** Its name or new index. */
   readonly step: string | number
   readonly value: RawValue
@@ -14,7 +14,10 @@ export interface Member {
 }
 
 /** Matches the members of mappings by name, and the items of lists by content. */
-export function matchMembers(old: Collection, wanted: Collection): readonly Member[] {
+export function matchMembers(
+  old: EditedCollection,
+  wanted: EditedCollection,
+): readonly MatchedMember[] {
   if (isRawMap(wanted)) {
     const positions = new Map([...old.keys()].map((name, at) => [name, at]))
     return Array.from(wanted, ([step, value]) => ({ step, value, from: positions.get(step) }))

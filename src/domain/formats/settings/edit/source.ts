@@ -1,13 +1,13 @@
 /** The text of a file, with its lines and comments. Every line ends in a line feed. */
-import type { Span } from '../line-setting.js'
+import type { LineSpan } from '../line-setting.js'
 
-export type { Span }
+export type { LineSpan }
 
-export interface Edit extends Span {
+export interface SourceEdit extends LineSpan {
   readonly text: string
 }
 
-interface Line extends Span {
+interface Line extends LineSpan {
   readonly indent: string
   readonly kind: 'blank' | 'comment' | 'code'
   /** What is neither a blank nor a comment lies between these offsets. */
@@ -18,13 +18,13 @@ interface Line extends Span {
 /** Such a comment speaks to a program about the whole file, so it stays at the top. */
 const directive = /^#(!|:schema|cloud-config|\s*(yaml-language-server|vim?):|\s*-\*-)/
 
-export class Source {
+export class EditedSource {
   readonly text: string
   /** The text with blanks in place of its comments. A comment over several lines joins them into one. */
   readonly code: string
   readonly #lines: Line[] = []
 
-  constructor(text: string, comments: readonly Span[]) {
+  constructor(text: string, comments: readonly LineSpan[]) {
     this.text = text
     this.code = withBlanks(text, comments)
     let start = 0
@@ -55,7 +55,7 @@ export class Source {
   }
 
   /** Widens a span to whole lines. */
-  linesOf({ start, end }: Span): Span {
+  linesOf({ start, end }: LineSpan): LineSpan {
     return { start: this.lineAt(start).start, end: this.lineAt(end).end }
   }
 
@@ -70,7 +70,7 @@ export class Source {
     return first
   }
 
-  commentLinesIn({ start, end }: Span): string {
+  commentLinesIn({ start, end }: LineSpan): string {
     let comments = ''
     for (let line = this.lineAt(start); line.start < end; line = this.lineAt(line.end)) {
       if (line.kind === 'comment') comments += this.slice(line)
@@ -85,7 +85,7 @@ export class Source {
     return rest.trim() === '' ? '' : rest
   }
 
-  slice(span: Span, edits: readonly Edit[] = []): string {
+  slice(span: LineSpan, edits: readonly SourceEdit[] = []): string {
     return applyEdits(this.text, edits, span)
   }
 }
@@ -93,8 +93,8 @@ export class Source {
 /** Insertions at one offset keep their order, and come before a replacement that starts there. */
 export function applyEdits(
   text: string,
-  edits: readonly Edit[],
-  within: Span = { start: 0, end: text.length },
+  edits: readonly SourceEdit[],
+  within: LineSpan = { start: 0, end: text.length },
 ): string {
   let result = ''
   let at = within.start
@@ -105,17 +105,21 @@ export function applyEdits(
   return result + text.slice(at, within.end)
 }
 
-export const replace = ({ start, end }: Span, text: string): Edit => ({ start, end, text })
+export const replace = ({ start, end }: LineSpan, text: string): SourceEdit => ({
+  start,
+  end,
+  text,
+})
 
-export const insert = (at: number, text: string): Edit => ({ start: at, end: at, text })
+export const insert = (at: number, text: string): SourceEdit => ({ start: at, end: at, text })
 
-export const withBlanks = (text: string, spans: readonly Span[]): string =>
+export const withBlanks = (text: string, spans: readonly LineSpan[]): string =>
   applyEdits(
     text,
     spans.map((span) => replace(span, ' '.repeat(span.end - span.start))),
   )
 
-export const spansOf = (text: string, pattern: RegExp): readonly Span[] =>
+export const spansOf = (text: string, pattern: RegExp): readonly LineSpan[] =>
   Array.from(text.matchAll(pattern), ({ index, 0: found }) => ({
     start: index,
     end: index + found.length,

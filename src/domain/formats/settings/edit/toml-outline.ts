@@ -3,12 +3,12 @@ import { parse } from 'smol-toml'
 import { tomlTokens } from '../read-toml.js'
 import type { Brackets } from './arrange-brackets.js'
 import type { Section } from './arrange-lines.js'
-import { Source, spansOf, type Span } from './source.js'
+import { EditedSource, spansOf, type LineSpan } from './source.js'
 
 /** A table without a header of its own is made by dotted keys, or implied by the headers of its inner tables. */
-export interface Table {
+export interface TomlTable {
   readonly kind: 'table'
-  readonly members: Map<string, Table | Tables | Assignment>
+  readonly members: Map<string, TomlTable | Tables | TomlAssignment>
   /** The position of its header among all headers. */
   header?: number
   isDotted?: boolean
@@ -16,11 +16,11 @@ export interface Table {
 
 export interface Tables {
   readonly kind: 'tables'
-  readonly items: Table[]
+  readonly items: TomlTable[]
 }
 
 /** The span is whole lines, except in an inline table. */
-export interface Assignment extends Span {
+export interface TomlAssignment extends LineSpan {
   readonly kind: 'assignment'
   /** Its position in its section or inline table. */
   readonly position: number
@@ -29,28 +29,28 @@ export interface Assignment extends Span {
 
 export interface Value extends Brackets {
   readonly elements?: readonly Value[]
-  readonly table?: Table
+  readonly table?: TomlTable
 }
 
-export interface Outline {
-  readonly source: Source
-  readonly top: Table
+export interface TomlOutline {
+  readonly source: EditedSource
+  readonly top: TomlTable
   /** The assignments before the first header. */
-  readonly settings: readonly Span[]
+  readonly settings: readonly LineSpan[]
   readonly sections: readonly Section[]
 }
 
-export const newTable = (): Table => ({ kind: 'table', members: new Map() })
+export const newTable = (): TomlTable => ({ kind: 'table', members: new Map() })
 
-export function outlineToml(text: string): Outline {
+export function outlineToml(text: string): TomlOutline {
   const all = spansOf(text, tomlTokens)
-  const source = new Source(
+  const source = new EditedSource(
     text,
     all.filter(({ start }) => text[start] === '#'),
   )
   const tokens = all.filter(({ start }) => !'#\n,'.includes(text.charAt(start)))
   let at = 0
-  const peek = (): Span => tokens[at] ?? { start: text.length, end: text.length }
+  const peek = (): LineSpan => tokens[at] ?? { start: text.length, end: text.length }
   const skip = (sign: string): boolean => {
     const isThere = text[peek().start] === sign
     if (isThere) at++
@@ -67,14 +67,14 @@ export function outlineToml(text: string): Outline {
   }
   return { source, top, settings, sections }
 
-  function readSettings(table: Table): readonly Span[] {
-    const spans: Span[] = []
+  function readSettings(table: TomlTable): readonly LineSpan[] {
+    const spans: LineSpan[] = []
     while (!skip('[')) spans.push(readAssignment(table, spans.length, true))
     return spans
   }
 
   /** Starts after the first bracket. */
-  function readHeader(): Table {
+  function readHeader(): TomlTable {
     if (!skip('[')) return readNames(']').reduce(tableIn, top)
     const names = readNames(']')
     skip(']')
@@ -96,7 +96,7 @@ export function outlineToml(text: string): Outline {
     )
   }
 
-  function readAssignment(outer: Table, position: number, hasOwnLines: boolean): Span {
+  function readAssignment(outer: TomlTable, position: number, hasOwnLines: boolean): LineSpan {
     const { start } = peek()
     const names = readNames('=')
     const name = names.pop() ?? ''
@@ -113,13 +113,13 @@ export function outlineToml(text: string): Outline {
 
   function readValue(): Value {
     const { start } = peek()
-    const spanSoFar = (): Span => ({ start, end: tokens[at - 1]?.end ?? start })
+    const spanSoFar = (): LineSpan => ({ start, end: tokens[at - 1]?.end ?? start })
     if (skip('[')) {
       const elements: Value[] = []
       while (!skip(']')) elements.push(readValue())
       return { ...spanSoFar(), items: elements, elements }
     }
-    const items: Span[] = []
+    const items: LineSpan[] = []
     if (skip('{')) {
       const table = newTable()
       while (!skip('}')) items.push(readAssignment(table, items.length, false))
@@ -131,7 +131,7 @@ export function outlineToml(text: string): Outline {
 }
 
 /** The name of an array of tables stands for its last table. */
-function tableIn({ members }: Table, name: string): Table {
+function tableIn({ members }: TomlTable, name: string): TomlTable {
   const known = members.get(name)
   const found = known?.kind === 'tables' ? known.items.at(-1) : known
   if (found?.kind === 'table') return found

@@ -11,39 +11,39 @@ import {
   type YAMLSeq,
 } from 'yaml'
 import { parseYamlDocuments } from '../read-yaml.js'
-import { Source, spansOf, withBlanks, type Span } from './source.js'
-import type { Steps } from './yaml-values.js'
+import { EditedSource, spansOf, withBlanks, type LineSpan } from './source.js'
+import type { YamlSteps } from './yaml-values.js'
 
 export type CollectionNode = YAMLMap.Parsed | YAMLSeq.Parsed
 
 /** A member of a mapping or an item of a list, from its first character to the last one of its value. */
-export interface Slot extends Span {
+export interface YamlSlot extends LineSpan {
   readonly key: ParsedNode | undefined
   readonly node: ParsedNode
   /** The offset after its `:` or `-`. The value's anchor and tag come after this. */
   readonly afterSign: number
 }
 
-export interface Outline {
+export interface YamlOutline {
   /** A dash before a mapping or list in the same line is a blank here, so that each entry has its lines to itself. */
-  readonly source: Source
+  readonly source: EditedSource
   readonly blankedDashes: ReadonlySet<number>
-  readonly steps: Steps
+  readonly steps: YamlSteps
 }
 
 export const isBlockCollection = (node: ParsedNode): boolean =>
   isCollection(node) && node.flow !== true
 
-export function outlineYaml(text: string, top: ParsedNode): Outline {
-  const scalars: Span[] = []
-  const dashes: Span[] = []
+export function outlineYaml(text: string, top: ParsedNode): YamlOutline {
+  const scalars: LineSpan[] = []
+  const dashes: LineSpan[] = []
   const steps: { mapping?: number; list?: number } = {}
   const columnOf = (offset: number): number => offset - text.lastIndexOf('\n', offset) - 1
   visit(top)
   const comments = spansOf(withBlanks(text, scalars), /(?<!\S)#[^\n]*/g)
   const { mapping = 2, list = mapping } = steps
   return {
-    source: new Source(withBlanks(text, dashes), comments),
+    source: new EditedSource(withBlanks(text, dashes), comments),
     blankedDashes: new Set(dashes.map(({ start }) => start)),
     steps: { mapping, list },
   }
@@ -70,7 +70,7 @@ export function outlineYaml(text: string, top: ParsedNode): Outline {
 const opensEntry = ({ type }: CST.SourceToken): boolean =>
   ['seq-item-ind', 'explicit-key-ind', 'anchor', 'tag'].includes(type)
 
-export function slotsOf(collection: CollectionNode): readonly Slot[] {
+export function slotsOf(collection: CollectionNode): readonly YamlSlot[] {
   if (isMap(collection)) {
     return collection.items.map(({ key, value, srcToken }) => {
       const node = value ?? key
@@ -97,7 +97,7 @@ export function slotsOf(collection: CollectionNode): readonly Slot[] {
 }
 
 /** The parser's ranges include some comments and line breaks after a value. This span does not. */
-export function spanOf(node: ParsedNode): Span {
+export function spanOf(node: ParsedNode): LineSpan {
   const [start, end] = node.range
   const hasBrackets = node.srcToken?.type === 'flow-collection'
   const last = lastIn(node)

@@ -1,13 +1,13 @@
 /** Spells values for a YAML file, in the style of the file and of the values that they replace. */
 import { isAmbiguousName } from '../../../../core/approval/index.js'
-import { isRawMap, Plain, type RawMap, type RawValue } from '../raw-value.js'
+import { isRawMap, PlainValue, type RawMap, type RawValue } from '../raw-value.js'
 import { doubleQuoted } from '../write/write-json.js'
 import { fitsYamlBlock, isBare } from '../write/write-yaml.js'
 import { isCollection, isFilled } from './compare.js'
 import { cutLike } from './match.js'
 
 /** By how many columns a file indents a mapping and a list under their key. */
-export interface Steps {
+export interface YamlSteps {
   readonly mapping: number
   readonly list: number
 }
@@ -36,10 +36,10 @@ export function inlineValue(value: RawValue, isInFlow: boolean, quote = ''): str
     return `{${Array.from(value, ([name, item]) => `${keyIn(value, name, true)}: ${inlineValue(item, true)}`).join(', ')}}`
   }
   if (isCollection(value)) return `[${value.map((item) => inlineValue(item, true)).join(', ')}]`
-  const scalar = value instanceof Plain ? value.value : value
+  const scalar = value instanceof PlainValue ? value.value : value
   if (typeof scalar !== 'string') return String(scalar)
   const isMarkedBare =
-    value instanceof Plain && isAmbiguousName(scalar) && !/^(true|false|null|~)$/i.test(scalar)
+    value instanceof PlainValue && isAmbiguousName(scalar) && !/^(true|false|null|~)$/i.test(scalar)
   if (isMarkedBare) return scalar
   if (quote === "'" && !scalar.includes('\n') && !unprintable.test(scalar))
     return `'${scalar.replaceAll("'", "''")}'`
@@ -54,7 +54,7 @@ export function blockValue(
   value: RawValue,
   column: number,
   isItem: boolean,
-  steps: Steps,
+  steps: YamlSteps,
   quote = '',
 ): Block {
   if (!isCollection(value) || !isFilled(value)) {
@@ -76,7 +76,7 @@ export function blockEntry(
   label: string,
   value: RawValue,
   column: number,
-  steps: Steps,
+  steps: YamlSteps,
   quote = '',
 ): string {
   const isItem = label === '-'

@@ -4,12 +4,12 @@ import { badInput, failure } from '../../../../base/failures.js'
 import { isRawMap, type RawMap, type RawValue } from '../raw-value.js'
 
 /** The names and list indexes that lead to a value. */
-export type Place = readonly (string | number)[]
+export type WrittenPlace = readonly (string | number)[]
 
 /** A line of a file, with the place of what it shows. A review puts findings and comments there. */
 export interface PlacedLine {
   readonly text: string
-  readonly place: Place
+  readonly place: WrittenPlace
   /** Set if the line is a part of a string, in which a backslash is no escape. */
   readonly isVerbatim?: true
 }
@@ -20,7 +20,7 @@ export const joinLines = (lines: readonly PlacedLine[]): string =>
 /** A section of TOML or INI follows an empty line. */
 export const sectionLines = (
   header: string,
-  place: Place,
+  place: WrittenPlace,
   body: readonly PlacedLine[],
 ): readonly PlacedLine[] => [{ text: '', place }, { text: header, place }, ...body]
 
@@ -29,7 +29,7 @@ export const withoutFirstGap = (lines: readonly PlacedLine[]): readonly PlacedLi
 
 export const isList = (value: RawValue): value is readonly RawValue[] => Array.isArray(value)
 
-export function placeText(place: Place, separator = '/'): string {
+export function placeText(place: WrittenPlace, separator = '/'): string {
   return place
     .map((step, at) =>
       typeof step === 'number' ? `[${step}]` : at === 0 ? step : separator + step,
@@ -39,16 +39,16 @@ export function placeText(place: Place, separator = '/'): string {
 
 /** Says that a format cannot hold what is at these places of a tree. */
 export class Unwritable extends CountersignError {
-  readonly places: readonly Place[]
+  readonly places: readonly WrittenPlace[]
 
-  constructor({ code, message, details }: CountersignError, places: readonly Place[]) {
+  constructor({ code, message, details }: CountersignError, places: readonly WrittenPlace[]) {
     super(code, message, { details })
     this.places = places
   }
 }
 
 /** The message never has the value, because it may be a secret. */
-export function cannotHold(format: string, place: Place, why: string): CountersignError {
+export function cannotHold(format: string, place: WrittenPlace, why: string): CountersignError {
   const subject = place.length === 0 ? 'The value' : `"${placeText(place)}"`
   const error = failure(
     'INPUT_INVALID',
@@ -64,25 +64,25 @@ export function namesOf(format: string, tree: RawValue): RawMap {
   throw cannotHold(format, [], 'it is not a mapping of names to values')
 }
 
-export interface Leaf {
-  readonly place: Place
+export interface WrittenLeaf {
+  readonly place: WrittenPlace
   readonly value: RawValue
 }
 
 interface Flattening {
   readonly format: string
-  readonly nameOf: (place: Place) => string
+  readonly nameOf: (place: WrittenPlace) => string
   /** Gives each item of a list a name of its own. */
   readonly opensLists?: true
 }
 
 /** Returns the values of a tree by their flat names, in order. Two places with one name are refused. */
-export function leavesOf(tree: RawValue, how: Flattening): ReadonlyMap<string, Leaf> {
-  const leaves = new Map<string, Leaf>()
+export function leavesOf(tree: RawValue, how: Flattening): ReadonlyMap<string, WrittenLeaf> {
+  const leaves = new Map<string, WrittenLeaf>()
   for (const [name, value] of namesOf(how.format, tree)) collect(value, [name])
   return leaves
 
-  function collect(value: RawValue, place: Place): void {
+  function collect(value: RawValue, place: WrittenPlace): void {
     if (isRawMap(value) && value.size > 0) {
       for (const [name, item] of value) collect(item, [...place, name])
     } else if (how.opensLists === true && isList(value) && value.length > 0) {

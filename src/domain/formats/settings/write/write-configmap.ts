@@ -1,8 +1,8 @@
 /** Writes a Kubernetes ConfigMap. Its data are texts, and nested names are dotted. */
 import { badInput } from '../../../../base/failures.js'
 import type { RawValue } from '../raw-value.js'
-import { cannotHold, leavesOf, placeText, type Place } from './places.js'
-import { textOf } from './write-json.js'
+import { cannotHold, leavesOf, placeText, type WrittenPlace } from './places.js'
+import { writtenText } from './write-json.js'
 import { writeYaml } from './write-yaml.js'
 
 /** Kubernetes sets this limit for names and keys. */
@@ -17,7 +17,7 @@ export function writeConfigMap(tree: RawValue, name: string): string {
     )
   }
   const data = [...leavesOf(tree, { format: 'configmap', nameOf: keyOf })].map(
-    ([key, { value, place }]) => [key, textOf('configmap', value, place)] as const,
+    ([key, { value, place }]) => [key, writtenText('configmap', value, place)] as const,
   )
   return writeYaml(
     new Map<string, RawValue>([
@@ -29,7 +29,7 @@ export function writeConfigMap(tree: RawValue, name: string): string {
   )
 }
 
-export function keyOf(place: Place): string {
+export function keyOf(place: WrittenPlace): string {
   const key = placeText(place, '.')
   if (key.length <= lengthMax && /^(?!\.$|\.\.)[\w.-]+$/.test(key)) return key
   const why = `a key has up to ${lengthMax} ASCII letters, digits, - _ and ., and does not start with ..`

@@ -6,11 +6,11 @@ import {
   leavesOf,
   placeText,
   Unwritable,
-  type Leaf,
-  type Place,
+  type WrittenLeaf,
+  type WrittenPlace,
   type PlacedLine,
 } from './places.js'
-import { textOf } from './write-json.js'
+import { writtenText } from './write-json.js'
 
 /** Returns the names and texts of the variables for a tree. `db/pool-size` is `db_pool_size`, and a list is JSON. */
 export function variablesOf(tree: RawValue): Map<string, string> {
@@ -19,7 +19,7 @@ export function variablesOf(tree: RawValue): Map<string, string> {
 
 export function placedVariablesOf(
   tree: RawValue,
-): readonly { readonly name: string; readonly text: string; readonly place: Place }[] {
+): readonly { readonly name: string; readonly text: string; readonly place: WrittenPlace }[] {
   return Array.from(leavesOf(tree, asVariables), ([name, leaf]) => ({
     name,
     text: variableText(leaf),
@@ -55,22 +55,23 @@ export function writeDockerEnv(tree: RawValue): string {
 
 const asVariables = { format: 'env', nameOf: variableName }
 
-export const flatVariableName = (place: Place): string => place.join('_').replace(/[-./: ]/g, '_')
+export const flatVariableName = (place: WrittenPlace): string =>
+  place.join('_').replace(/[-./: ]/g, '_')
 
-function variableName(place: Place): string {
+function variableName(place: WrittenPlace): string {
   const name = flatVariableName(place)
   if (/^[A-Za-z_]\w*$/.test(name)) return name
   const why = 'the name of a variable has only ASCII letters, digits and _, and no digit first'
   throw cannotHold('env', place, why)
 }
 
-function variableText({ value, place }: Leaf): string {
-  const text = textOf('env', value, place)
+function variableText({ value, place }: WrittenLeaf): string {
+  const text = writtenText('env', value, place)
   if (text.includes('\0')) throw cannotHold('env', place, 'a variable cannot have a NUL character')
   return text
 }
 
-export function envValue(value: RawValue, place: Place): string {
+export function envValue(value: RawValue, place: WrittenPlace): string {
   const text = variableText({ value, place })
   // Quotes keep the string "2500" a string when the file is imported.
   const looksTyped = typeof value === 'string' && plainWord(text).value !== text

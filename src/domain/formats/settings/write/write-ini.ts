@@ -11,10 +11,10 @@ import {
   placeText,
   sectionLines,
   withoutFirstGap,
-  type Place,
+  type WrittenPlace,
   type PlacedLine,
 } from './places.js'
-import { textOf } from './write-json.js'
+import { writtenText } from './write-json.js'
 
 /** The first level of names gives the sections, and deeper names are dotted. */
 export function iniLines(tree: RawValue): readonly PlacedLine[] {
@@ -37,8 +37,12 @@ function header(name: string): string {
 }
 
 /** `spelled` is the mapping that has the spellings of `settings`. */
-function settingLines(settings: RawMap, section: Place, spelled = settings): readonly PlacedLine[] {
-  const nameOf = (place: Place): string => placeText(place, '.')
+function settingLines(
+  settings: RawMap,
+  section: WrittenPlace,
+  spelled = settings,
+): readonly PlacedLine[] {
+  const nameOf = (place: WrittenPlace): string => placeText(place, '.')
   return [...leavesOf(settings, { format: 'ini', nameOf })].map(([name, leaf]) => {
     const place = [...section, ...leaf.place]
     if (name === '' || /^[[#;]|[=:\r\n]/.test(name) || hasOuterBlank(name)) {
@@ -62,8 +66,8 @@ function inItsQuotes(settings: RawMap, name: string): string | undefined {
 }
 
 /** Further lines are indented, which continues the value. */
-export function iniValue(value: RawValue, place: Place): string {
-  const text = textOf('ini', value, place)
+export function iniValue(value: RawValue, place: WrittenPlace): string {
+  const text = writtenText('ini', value, place)
   const lines = text.split('\n')
   if (text.includes('\r') || text.endsWith('\n') || lines.some(hasOuterBlank)) {
     const why = 'readers drop carriage returns, blanks around a line, and a line break at the end'

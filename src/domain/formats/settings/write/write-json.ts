@@ -1,12 +1,12 @@
 /** Writes JSON in the tree's order, which `JSON.stringify` would not keep for names such as "10". */
-import { isRawMap, Plain, type RawValue } from '../raw-value.js'
-import { cannotHold, isList, type Place, type PlacedLine } from './places.js'
+import { isRawMap, PlainValue, type RawValue } from '../raw-value.js'
+import { cannotHold, isList, type WrittenPlace, type PlacedLine } from './places.js'
 
 const jsonNumber = /^-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?$/
 
 /** Returns one line. */
 export function jsonText(value: RawValue): string {
-  if (value instanceof Plain) {
+  if (value instanceof PlainValue) {
     return jsonNumber.test(value.text) ? value.text : JSON.stringify(value.value)
   }
   if (isList(value)) return `[${value.map(jsonText).join(',')}]`
@@ -14,7 +14,11 @@ export function jsonText(value: RawValue): string {
   return `{${[...value].map(([name, item]) => `${JSON.stringify(name)}:${jsonText(item)}`).join(',')}}`
 }
 
-export function jsonLines(value: RawValue, place: Place = [], comma = ''): readonly PlacedLine[] {
+export function jsonLines(
+  value: RawValue,
+  place: WrittenPlace = [],
+  comma = '',
+): readonly PlacedLine[] {
   const indent = '  '.repeat(place.length)
   const name = place.at(-1)
   const start = typeof name === 'string' ? `${indent}${JSON.stringify(name)}: ` : indent
@@ -30,9 +34,9 @@ export function jsonLines(value: RawValue, place: Place = [], comma = ''): reado
 }
 
 /** Returns a value for a format that has only texts. A list or a mapping becomes JSON. */
-export function textOf(format: string, value: RawValue, place: Place): string {
+export function writtenText(format: string, value: RawValue, place: WrittenPlace): string {
   if (value === null) throw cannotHold(format, place, 'the format has no null')
-  if (value instanceof Plain) return value.text
+  if (value instanceof PlainValue) return value.text
   return typeof value === 'string' ? value : jsonText(value)
 }
 

@@ -1,11 +1,11 @@
 /** Writes `.properties` in ASCII, so that Java reads the same as ISO-8859-1 and as UTF-8. */
 import type { RawValue } from '../raw-value.js'
-import { leavesOf, placeText, type Place, type PlacedLine } from './places.js'
-import { textOf, unicodeEscape } from './write-json.js'
+import { leavesOf, placeText, type WrittenPlace, type PlacedLine } from './places.js'
+import { writtenText, unicodeEscape } from './write-json.js'
 
 /** Nested names are dotted and lists are `name[0]`, as Spring reads them. */
 export function propertiesLines(tree: RawValue): readonly PlacedLine[] {
-  const nameOf = (place: Place): string => placeText(place, '.')
+  const nameOf = (place: WrittenPlace): string => placeText(place, '.')
   return [...leavesOf(tree, { format: 'properties', nameOf, opensLists: true })].map(
     ([name, { value, place }]) => ({
       text: `${propertiesKey(name)}=${propertiesValue(value, place)}`,
@@ -17,8 +17,8 @@ export function propertiesLines(tree: RawValue): readonly PlacedLine[] {
 export const propertiesKey = (name: string): string => escaped(name).replace(/[ :=#!]/g, '\\$&')
 
 /** Java drops a blank at the start, and after a blank as separator also `=` or `:`. Editors drop a blank at the end. */
-export const propertiesValue = (value: RawValue, place: Place): string =>
-  escaped(textOf('properties', value, place)).replace(/^[ =:]| $/g, '\\$&')
+export const propertiesValue = (value: RawValue, place: WrittenPlace): string =>
+  escaped(writtenText('properties', value, place)).replace(/^[ =:]| $/g, '\\$&')
 
 const escaped = (text: string): string =>
   text.replace(/[^ -[\]-~]/g, (character) => escapes[character] ?? unicodeEscape(character))

@@ -1,7 +1,7 @@
 /** Writes settings in each format. What a format cannot hold is an error. No file of this folder imports a parser. */
 import type { Json } from '../../../../core/signing/index.js'
 import type { SettingsFormat } from '../formats.js'
-import { Plain, type RawValue } from '../raw-value.js'
+import { PlainValue, type RawValue } from '../raw-value.js'
 import { treeAt } from '../tree.js'
 import { cannotHold, joinLines } from './places.js'
 import { writeConfigMap } from './write-configmap.js'
@@ -33,7 +33,7 @@ export const lineWriters = {
 } as const
 
 function writeText(value: RawValue): string {
-  if (value instanceof Plain) return value.text
+  if (value instanceof PlainValue) return value.text
   if (typeof value !== 'object') return String(value)
   throw cannotHold('text', [], 'a text is one string, not a prefix, mapping, list or null')
 }

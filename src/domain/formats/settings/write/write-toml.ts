@@ -1,12 +1,12 @@
 /** Writes TOML 1.0 in the tree's order. */
-import { isRawMap, Plain, type RawMap, type RawValue } from '../raw-value.js'
+import { isRawMap, PlainValue, type RawMap, type RawValue } from '../raw-value.js'
 import {
   cannotHold,
   isList,
   namesOf,
   sectionLines,
   withoutFirstGap,
-  type Place,
+  type WrittenPlace,
   type PlacedLine,
 } from './places.js'
 import { doubleQuoted } from './write-json.js'
@@ -15,7 +15,7 @@ export const tomlLines = (tree: RawValue): readonly PlacedLine[] =>
   withoutFirstGap(tableLines(namesOf('toml', tree), []))
 
 /** No value can follow a header in its own table, so a table that comes before a value has dotted names. */
-function tableLines(table: RawMap, place: Place): readonly PlacedLine[] {
+function tableLines(table: RawMap, place: WrittenPlace): readonly PlacedLine[] {
   const members = [...table]
   const lastValue = members.findLastIndex(([, value]) => !isRawMap(value) && !isTables(value))
   return members.flatMap(([name, value], at) =>
@@ -28,7 +28,7 @@ function tableLines(table: RawMap, place: Place): readonly PlacedLine[] {
 export const isTables = (value: RawValue): value is readonly RawMap[] =>
   isList(value) && value.length > 0 && value.every(isRawMap)
 
-function assignments(key: string, value: RawValue, place: Place): readonly PlacedLine[] {
+function assignments(key: string, value: RawValue, place: WrittenPlace): readonly PlacedLine[] {
   if (!isRawMap(value) || value.size === 0)
     return [{ text: `${key} = ${tomlValue(value, place)}`, place }]
   return [...value].flatMap(([name, item]) =>
@@ -36,7 +36,7 @@ function assignments(key: string, value: RawValue, place: Place): readonly Place
   )
 }
 
-function underHeader(value: RawValue, place: Place): readonly PlacedLine[] {
+function underHeader(value: RawValue, place: WrittenPlace): readonly PlacedLine[] {
   const header = place
     .filter((step) => typeof step === 'string')
     .map(keyOf)
@@ -54,9 +54,9 @@ function underHeader(value: RawValue, place: Place): readonly PlacedLine[] {
 export const keyOf = (name: string): string => (/^[\w-]+$/.test(name) ? name : doubleQuoted(name))
 
 /** Returns one line. */
-export function tomlValue(value: RawValue, place: Place): string {
+export function tomlValue(value: RawValue, place: WrittenPlace): string {
   if (value === null) throw cannotHold('toml', place, 'the format has no null')
-  if (value instanceof Plain) return isBare(value.text) ? value.text : doubleQuoted(value.text)
+  if (value instanceof PlainValue) return isBare(value.text) ? value.text : doubleQuoted(value.text)
   if (isList(value)) {
     return `[${value.map((item, at) => tomlValue(item, [...place, at])).join(', ')}]`
   }

@@ -2,9 +2,9 @@
  * Writes YAML that means the same in versions 1.1 and 1.2. The one exception is a name or scalar that was bare in the
  * imported file, such as `no` or `0755`. It is bare again, so that each reader sees what it saw there.
  */
-import { isRawMap, Plain, type RawMap, type RawValue } from '../raw-value.js'
+import { isRawMap, PlainValue, type RawMap, type RawValue } from '../raw-value.js'
 import { spellingOf } from '../spelling.js'
-import { isList, joinLines, type Place, type PlacedLine } from './places.js'
+import { isList, joinLines, type WrittenPlace, type PlacedLine } from './places.js'
 import { doubleQuoted } from './write-json.js'
 
 export const writeYaml = (tree: RawValue): string => joinLines(yamlLines(tree))
@@ -15,7 +15,7 @@ export const yamlLines = (tree: RawValue): readonly PlacedLine[] =>
 /** Returns one line. Its strings are quoted, so it is also right inside brackets. */
 export function yamlValue(value: RawValue): string {
   // YAML 1.1 reads an exponent only after a dot.
-  if (value instanceof Plain) {
+  if (value instanceof PlainValue) {
     return typeof value.value === 'number' ? value.text.replace(/^(-?\d+)e/, '$1.0e') : value.text
   }
   if (isList(value)) return `[${value.map(yamlValue).join(', ')}]`
@@ -34,7 +34,7 @@ export const isBare = (mapping: RawMap, name: string): boolean =>
 const keyLengthMax = 1000
 
 /** Returns the lines of a mapping or a list, or undefined for any other value and for an empty one. */
-function blockLines(value: RawValue, outer: Place): readonly PlacedLine[] | undefined {
+function blockLines(value: RawValue, outer: WrittenPlace): readonly PlacedLine[] | undefined {
   const indent = indentAt(outer)
   if (isList(value) && value.length > 0) {
     return value.flatMap((item, index) => {
@@ -57,7 +57,7 @@ function blockLines(value: RawValue, outer: Place): readonly PlacedLine[] | unde
   })
 }
 
-const indentAt = (place: Place): string => '  '.repeat(place.length)
+const indentAt = (place: WrittenPlace): string => '  '.repeat(place.length)
 
 /** Reports whether a string is written line by line. */
 export const fitsYamlBlock = (text: string): boolean =>
@@ -65,7 +65,7 @@ export const fitsYamlBlock = (text: string): boolean =>
   text.includes('\n') &&
   !/[^\P{C}\n\t]|[\u2028\u2029]|[ \t]\n|[ \t]$|\n\n$/u.test(text)
 
-function scalarLines(start: string, value: RawValue, place: Place): readonly PlacedLine[] {
+function scalarLines(start: string, value: RawValue, place: WrittenPlace): readonly PlacedLine[] {
   if (typeof value !== 'string') return [{ text: `${start} ${yamlValue(value)}`, place }]
   if (!fitsYamlBlock(value)) return [{ text: `${start} ${word(value)}`, place }]
   const lines = value.replace(/\n$/, '').split('\n')

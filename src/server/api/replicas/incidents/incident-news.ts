@@ -5,18 +5,18 @@ import type {
   OngoingIncident,
   ReadFilter,
 } from '../../../../domain/queries/index.js'
-import type { KnownUnit, RequestHarm } from '../../../../domain/rollouts/index.js'
+import type { KnownReplica, RequestHarm } from '../../../../domain/rollouts/index.js'
 
 export interface IncidentNews {
-  /** Everybody sees this list, so it names no unit, and no title of a restricted change. */
+  /** Everybody sees this list, so it names no replica, and no title of a restricted change. */
   readonly ongoing: readonly OngoingIncident[]
   /** The same list, with the titles that this reader may see. */
   ongoingFor(filter: Pick<ReadFilter, 'titled'>): readonly OngoingIncident[]
   /** Returns how the requests of the replica's service have suffered since a recent change. */
-  requestHarmOf(unit: KnownUnit): RequestHarm | undefined
-  /** Returns for how long this node has seen units of the change fail, stay silent or harm requests, or 0 if none does now. */
+  requestHarmOf(replica: KnownReplica): RequestHarm | undefined
+  /** Returns for how long this node has seen replicas of the change fail, stay silent or harm requests, or 0 if none does now. */
   unwellForMs(changeId: Hex16): number
-  /** Corrects an incident from the log by what its units report. */
+  /** Corrects an incident from the log by what its replicas report. */
   current<Incident extends IncidentSummary>(logged: Incident): Incident
 }
 

@@ -1,5 +1,5 @@
 /** A node's list of the incidents that are not over. It is made in the background, so that asking for it costs nothing. */
-import { unitReportsTrigger, type Hex16, type Ms } from '../../../../core/approval/index.js'
+import { replicaReportsTrigger, type Hex16, type Ms } from '../../../../core/approval/index.js'
 import { maxOf } from '../../../../base/lists.js'
 import { paced } from '../../../../base/pacing.js'
 import type { Steps } from '../../../../base/steps.js'
@@ -7,7 +7,7 @@ import { HarmRecord } from '../../../../domain/incidents/index.js'
 import {
   Reach,
   type History,
-  type KnownUnit,
+  type KnownReplica,
   type RequestHarm,
 } from '../../../../domain/rollouts/index.js'
 import type { ConfigReads } from '../../../node/ports/index.js'
@@ -24,7 +24,7 @@ import { ongoingIncidentsMax, recentChangeMsMax, relapseMs, unwellMsMax } from '
 import { RequestAlarms } from './request-alarms.js'
 import { countByChange, findUnwell, type ReachingChange, type Unwell } from './unwell-units.js'
 
-/** Units that come and go do not take an incident off the list each time. */
+/** Replicas that come and go do not take an incident off the list each time. */
 const calmMs = 10_000
 /** Trouble that returns within this time is the same trouble. */
 const rememberedMs = 5 * 60 * 1000
@@ -37,16 +37,16 @@ export type SurveyReads = Pick<
   'get' | 'filterFor' | 'delivered' | 'incident' | 'incidents'
 >
 
-/** The time for which units of one change have been unwell. */
+/** The time for which replicas of one change have been unwell. */
 interface Episode {
   readonly change: ReachingChange
   /** As they were last seen. */
   readonly units: Unwell
-  /** As in the tally of a recovery, silence is the first harm only while no unit has reported a problem. */
+  /** As in the tally of a recovery, silence is the first harm only while no replica has reported a problem. */
   readonly since: Ms
   readonly hasFailed: boolean
   readonly seenAt: Ms
-  /** For how long this node has seen it. A unit's own word about that cannot hurry an alarm. */
+  /** For how long this node has seen it. A replica's own word about that cannot hurry an alarm. */
   readonly seenMs: number
 }
 
@@ -77,8 +77,8 @@ export class IncidentSurvey implements IncidentNews {
     return Math.max(episode?.seenAt === this.#nowMs ? episode.seenMs : 0, this.#nowMs - seenAt)
   }
 
-  requestHarmOf(unit: KnownUnit): RequestHarm | undefined {
-    return this.#requests.harmOf(unit)
+  requestHarmOf(replica: KnownReplica): RequestHarm | undefined {
+    return this.#requests.harmOf(replica)
   }
 
   current<Incident extends IncidentSummary>(logged: Incident): Incident {
@@ -110,15 +110,15 @@ export class IncidentSurvey implements IncidentNews {
   }
 
   *update(nowMs: Ms): Steps<void> {
-    const units = this.#fleet.isComplete() ? yield* this.#fleet.units() : []
-    const unwell = yield* findUnwell(units)
+    const replicas = this.#fleet.isComplete() ? yield* this.#fleet.units() : []
+    const unwell = yield* findUnwell(replicas)
     const incidents = yield* paced(() => this.#reads.incidents({ limit: ongoingIncidentsMax }))
     const changes = unwell.length + this.#episodes.size === 0 ? [] : yield* this.#changes()
     this.#note(changes, yield* countByChange(unwell, changes, this.#reads), nowMs)
     const alarms = this.#fleet.findings?.()?.requestAlarms() ?? new Map()
     yield* this.#requests.update(alarms, this.#reads, nowMs)
     this.#forgetRecovered(incidents)
-    yield* this.#followActive(incidents, changes, units)
+    yield* this.#followActive(incidents, changes, replicas)
     this.#titled = yield* paced(() => this.#list(incidents))
     this.ongoing = yield* paced(() => this.ongoingFor(this.#reads.filterFor(null)))
   }
@@ -127,7 +127,7 @@ export class IncidentSurvey implements IncidentNews {
     return this.#titled.map(titled)
   }
 
-  /** A change with unwell units is kept when it is no longer among the latest. */
+  /** A change with unwell replicas is kept when it is no longer among the latest. */
   *#changes(): Steps<readonly ReachingChange[]> {
     const changes = [...(yield* paced(this.#fleet.deliveries))]
     for (const id of this.#episodes.keys()) {
@@ -182,11 +182,11 @@ export class IncidentSurvey implements IncidentNews {
     }
   }
 
-  /** Follows the units of the changes that were blamed, and not rolled back. */
+  /** Follows the replicas of the changes that were blamed, and not rolled back. */
   *#followActive(
     incidents: readonly IncidentSummary[],
     changes: readonly ReachingChange[],
-    units: readonly KnownUnit[],
+    replicas: readonly KnownReplica[],
   ): Steps<void> {
     const active = incidents.flatMap(({ state, changeId }) =>
       state === 'rolled-back' ? [] : changeId,
@@ -202,7 +202,7 @@ export class IncidentSurvey implements IncidentNews {
       if (isUnwell) delete followed.recovery
       if (followed.recovery !== undefined) continue
       const { reach, reports } = episode.change
-      yield* followed.harm.observe(units, { ...round, reach, reports })
+      yield* followed.harm.observe(replicas, { ...round, reach, reports })
       const outcome = followed.harm.outcome()
       if (isUnwell || outcome === undefined || !followed.harm.isOver()) continue
       const recoveredAt = Math.floor(this.#nowMs)
@@ -266,7 +266,7 @@ export class IncidentSurvey implements IncidentNews {
   #isUnresolved(incident: IncidentSummary): boolean {
     const { changeId, state, trigger, detectedAt, awaitsRecovery = false } = incident
     if (trigger === undefined) return false
-    if (trigger === unitReportsTrigger) {
+    if (trigger === replicaReportsTrigger) {
       if (state === 'open') return this.#unlogged.get(changeId)?.recovery === undefined
       return awaitsRecovery && this.#nowMs < detectedAt + recentChangeMsMax
     }

@@ -4,7 +4,7 @@ import { paced } from '../../../../base/pacing.js'
 import type { Steps } from '../../../../base/steps.js'
 import {
   serviceOf,
-  type KnownUnit,
+  type KnownReplica,
   type RequestHarm,
   type ServiceRequests,
 } from '../../../../domain/rollouts/index.js'
@@ -21,17 +21,17 @@ export interface RequestAlarm {
 }
 
 /** By {@link serviceOf}, and then by change, the oldest first. */
-export type Alarms = ReadonlyMap<string, ReadonlyMap<Hex16, ServiceRequests>>
+export type AlarmsByService = ReadonlyMap<string, ReadonlyMap<Hex16, ServiceRequests>>
 
 export class RequestAlarms {
   byChange: ReadonlyMap<Hex16, RequestAlarm> = new Map()
   #byService: ReadonlyMap<string, RequestHarm> = new Map()
 
-  harmOf(unit: KnownUnit): RequestHarm | undefined {
-    return this.#byService.size === 0 ? undefined : this.#byService.get(serviceOf(unit))
+  harmOf(replica: KnownReplica): RequestHarm | undefined {
+    return this.#byService.size === 0 ? undefined : this.#byService.get(serviceOf(replica))
   }
 
-  *update(alarms: Alarms, reads: Pick<ConfigReads, 'delivered'>, nowMs: Ms): Steps<void> {
+  *update(alarms: AlarmsByService, reads: Pick<ConfigReads, 'delivered'>, nowMs: Ms): Steps<void> {
     const byChange = new Map<Hex16, RequestAlarm>()
     const byService = new Map<string, RequestHarm>()
     for (const [service, own] of alarms) {

@@ -1,4 +1,4 @@
-/** Counts each failing or silent unit under one recent change. That blames nothing: it tells people where to look. */
+/** Counts each failing or silent replica under one recent change. That blames nothing: it tells people where to look. */
 import type { Hex16, Ms, Revision } from '../../../../core/approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../../../base/lists-in-steps.js'
 import { paced } from '../../../../base/pacing.js'
@@ -6,8 +6,8 @@ import type { Steps } from '../../../../base/steps.js'
 import {
   countingReporters,
   isUnwell,
-  type KnownUnit,
-  type Problem,
+  type KnownReplica,
+  type RolloutProblem,
   type Reach,
 } from '../../../../domain/rollouts/index.js'
 import type { ConfigReads } from '../../../node/ports/index.js'
@@ -25,9 +25,9 @@ export interface Unwell {
   dead: number
   /** When the first of them began to fail, but not before the activation. */
   since: Ms
-  /** The same without the silent units. Infinity if all are silent. */
+  /** The same without the silent replicas. Infinity if all are silent. */
   failingSince: Ms
-  /** The failing units that were healthy until they had the rollback. */
+  /** The failing replicas that were healthy until they had the rollback. */
   afterRollback: number
   /** True if they were counted although the log has the recovery from the rollback. */
   readonly isRelapse: boolean
@@ -42,40 +42,42 @@ interface Arrival {
   readonly recentUntil: Ms
 }
 
-export function findUnwell(units: readonly KnownUnit[]): Steps<readonly KnownUnit[]> {
-  return filterInSteps(units, isUnwell)
+export function findUnwell(replicas: readonly KnownReplica[]): Steps<readonly KnownReplica[]> {
+  return filterInSteps(replicas, isUnwell)
 }
 
-/** It hashes no names, so a unit also counts under a rollout that has not reached it yet. */
+/** It hashes no names, so a replica also counts under a rollout that has not reached it yet. */
 export function* countByChange(
-  unwell: readonly KnownUnit[],
+  unwell: readonly KnownReplica[],
   changes: readonly ReachingChange[],
   documents: Pick<ConfigReads, 'get' | 'incident'>,
 ): Steps<ReadonlyMap<Hex16, Unwell>> {
   const all = arrivalsOf(changes)
   const found = new Map<Hex16, Unwell>()
-  // The registry lists a unit with a problem once for each signer that reports it.
+  // The registry lists a replica with a problem once for each signer that reports it.
   const counted = new Set<string>()
   const services = yield* groupInSteps(
     unwell,
     ({ signer, person, reads }) => `${signer} ${person} ${reads.join(' ')}`,
   )
-  for (const units of services.values()) {
+  for (const replicas of services.values()) {
     yield 0
-    const [service] = units
+    const [service] = replicas
     if (service === undefined) continue
     const arrivals = all.filter(({ change }) => change.reach.isReadBy(service))
-    for (const [arrival, own] of yield* groupInSteps(units, (one) => arrivalFor(one, arrivals))) {
+    for (const [arrival, own] of yield* groupInSteps(replicas, (one) =>
+      arrivalFor(one, arrivals),
+    )) {
       if (arrival === undefined) continue
       const { changeId, reports = { from: [] } } = arrival.change
       if (!countingReporters(documents, reports)(service)) continue
       const recoveredAt =
         arrival.change.rollback && (yield* paced(() => documents.incident(changeId)))?.recoveredAt
-      yield* eachInSteps(own, (unit) => {
-        if (recoveredAt !== undefined && !hasRelapsed(unit, recoveredAt)) return
-        const key = `${unit.person} ${unit.unit} ${unit.reads.join(' ')}`
+      yield* eachInSteps(own, (replica) => {
+        if (recoveredAt !== undefined && !hasRelapsed(replica, recoveredAt)) return
+        const key = `${replica.person} ${replica.unit} ${replica.reads.join(' ')}`
         const sum = found.get(changeId) ?? { ...nobody, isRelapse: recoveredAt !== undefined }
-        if (!counted.has(key)) found.set(changeId, add(unit, arrival, sum))
+        if (!counted.has(key)) found.set(changeId, add(replica, arrival, sum))
         counted.add(key)
       })
     }
@@ -83,13 +85,14 @@ export function* countByChange(
   return found
 }
 
-/** A recovery is recorded without the units that are gone, and trouble that begins long after it has another cause. */
-function hasRelapsed(unit: KnownUnit, recoveredAt: Ms): boolean {
-  const isGone = isSilentUnit(unit) && (unit.diedOf === undefined || unit.heardAt < recoveredAt)
-  return !isGone && (firstProblemOf(unit)?.since ?? 0) <= recoveredAt + relapseMs
+/** A recovery is recorded without the replicas that are gone, and trouble that begins long after it has another cause. */
+function hasRelapsed(replica: KnownReplica, recoveredAt: Ms): boolean {
+  const isGone =
+    isSilentReplica(replica) && (replica.diedOf === undefined || replica.heardAt < recoveredAt)
+  return !isGone && (firstProblemOf(replica)?.since ?? 0) <= recoveredAt + relapseMs
 }
 
-const isSilentUnit = ({ problem, presence }: KnownUnit): boolean =>
+const isSilentReplica = ({ problem, presence }: KnownReplica): boolean =>
   problem?.kind === 'silent' || presence === 'left'
 
 const nobody = {
@@ -101,11 +104,11 @@ const nobody = {
   afterRollback: 0,
 }
 
-function add(unit: KnownUnit, { change, isRollback, index }: Arrival, sum: Unwell): Unwell {
-  const { since = 0, revision = 0 } = firstProblemOf(unit) ?? {}
-  const isSilent = isSilentUnit(unit)
+function add(replica: KnownReplica, { change, isRollback, index }: Arrival, sum: Unwell): Unwell {
+  const { since = 0, revision = 0 } = firstProblemOf(replica) ?? {}
+  const isSilent = isSilentReplica(replica)
   sum[isSilent ? 'silent' : 'failing'] += 1
-  if (unit.diedOf !== undefined) sum.dead += 1
+  if (replica.diedOf !== undefined) sum.dead += 1
   const harmedAt = Math.max(change.at, Math.floor(since))
   sum.since = Math.min(sum.since, harmedAt)
   if (!isSilent) sum.failingSince = Math.min(sum.failingSince, harmedAt)
@@ -113,7 +116,7 @@ function add(unit: KnownUnit, { change, isRollback, index }: Arrival, sum: Unwel
   return sum
 }
 
-const firstProblemOf = ({ trouble, problem, follows }: KnownUnit): Problem | undefined =>
+const firstProblemOf = ({ trouble, problem, follows }: KnownReplica): RolloutProblem | undefined =>
   trouble?.first ?? problem ?? follows?.first
 
 /** Trouble that begins later is not listed under the change. */
@@ -141,18 +144,18 @@ function arrivalsOf(changes: readonly ReachingChange[]): readonly Arrival[] {
 }
 
 /**
- * Returns the last arrival before the unit's trouble began if that was recent, and otherwise the first since then.
+ * Returns the last arrival before the replica's trouble began if that was recent, and otherwise the first since then.
  * Later changes leave the answer as it is, so one outage keeps one name.
  */
-function arrivalFor(unit: KnownUnit, arrivals: readonly Arrival[]): Arrival | undefined {
-  const { kind, revision = 0, since = 0 } = firstProblemOf(unit) ?? {}
+function arrivalFor(replica: KnownReplica, arrivals: readonly Arrival[]): Arrival | undefined {
+  const { kind, revision = 0, since = 0 } = firstProblemOf(replica) ?? {}
   const isLost = kind === 'silent' || kind === 'died'
-  // Log time lags, so it decides only for a unit that may not have reported the revision.
+  // Log time lags, so it decides only for a replica that may not have reported the revision.
   const last = arrivals.findLastIndex(
     ({ index, at, change }) =>
       index <= revision || (at <= since && (isLost || change.delivery.stages !== undefined)),
   )
   const before = arrivals[last]
   if (before !== undefined && since <= before.recentUntil) return before
-  return unit.problem?.kind === 'silent' ? undefined : arrivals[last + 1]
+  return replica.problem?.kind === 'silent' ? undefined : arrivals[last + 1]
 }

@@ -11,7 +11,7 @@ import {
   type PlainReport,
   type Reader,
   type ReportBody,
-  type UnitReport,
+  type ReplicaReport,
 } from '../../../../core/approval/index.js'
 import type { ErrorCode } from '../../../../base/error-table.js'
 import { CountersignError } from '../../../../base/errors.js'
@@ -39,9 +39,9 @@ import {
   type ReaderIdentity,
 } from '../../access/index.js'
 import {
-  edgeUnitsPerSecond,
-  nodeUnitsPerSecond,
-  reportCostUnits,
+  edgeReplicasPerSecond,
+  nodeReplicasPerSecond,
+  reportCostReplicas,
   revisionsAheadMax,
 } from '../limits.js'
 import type { ReportRelay } from './relay.js'
@@ -60,7 +60,7 @@ export interface IntakeOptions {
   readonly relay: ReportRelay
   /** Set on a node. An edge gives signed reports to its relay too, and takes plain ones from its machine without a token. */
   readonly node?: ReportSink
-  /** A node answers by its own list of units, and an edge asks upstream. */
+  /** A node answers by its own list of replicas, and an edge asks upstream. */
   readonly turn: (question: TurnQuestion) => Promise<Turn>
 }
 
@@ -80,7 +80,7 @@ export class ReportIntake {
   #revisionMax = revisionsAheadMax
 
   constructor(options: IntakeOptions) {
-    const perSecond = options.node === undefined ? edgeUnitsPerSecond : nodeUnitsPerSecond
+    const perSecond = options.node === undefined ? edgeReplicasPerSecond : nodeReplicasPerSecond
     this.#options = options
     this.#sink = options.node ?? options.relay
     this.#rate = new RateLimit({ burst: 3 * perSecond, perSecond }, options.steadyMs)
@@ -118,7 +118,7 @@ export class ReportIntake {
     })
   }
 
-  /** The answer shows that something has changed under the unit's prefixes, so the caller must be their reader. */
+  /** The answer shows that something has changed under the replica's prefixes, so the caller must be their reader. */
   turn(question: TurnQuestion, { person, hasTrialKey }: ReaderIdentity): Promise<Turn> {
     if (hasTrialKey) throw trialKeyRefused()
     const { present, relay, turn } = this.#options
@@ -150,7 +150,7 @@ export class ReportIntake {
 
   #admit(person: Id, sink: Pick<ReportSink, 'missed'>): void {
     // The size is not known yet, and an allowance cannot be overdrawn, so there must be room for the largest report.
-    const retryAfterMs = this.#rate.waitMs(person, reportCostUnits + limits.reportUnitsMax)
+    const retryAfterMs = this.#rate.waitMs(person, reportCostReplicas + limits.reportUnitsMax)
     if (retryAfterMs === 0) return
     sink.missed(person)
     const next = 'Report less often, or through edges.'
@@ -160,7 +160,7 @@ export class ReportIntake {
   }
 
   #charge(person: Id, { units }: PlainReport): void {
-    this.#rate.charge(person, reportCostUnits + units.length)
+    this.#rate.charge(person, reportCostReplicas + units.length)
   }
 
   #verified(envelope: Envelope, key: PersonKey): ReportBody {
@@ -177,8 +177,8 @@ export class ReportIntake {
     throw new CountersignError('BODY_INVALID', message, { details: { field: 'person' } })
   }
 
-  /** A relay's batch loses only the units that may not be reported, since its other units are not to blame. */
-  #readable({ units, relays }: ReportBody, key: PersonKey): readonly UnitReport[] {
+  /** A relay's batch loses only the replicas that may not be reported, since its other replicas are not to blame. */
+  #readable({ units, relays }: ReportBody, key: PersonKey): readonly ReplicaReport[] {
     if (relays === undefined) {
       this.#requireReadable(units, key.person)
       this.#requireRevisions(units)
@@ -221,9 +221,9 @@ export class ReportIntake {
     return (prefix) => isWithin(scope, prefix)
   }
 
-  #requireReadable(units: readonly UnitReport[], person: Id | null): void {
+  #requireReadable(replicas: readonly ReplicaReport[], person: Id | null): void {
     const isOpen = this.#mayReportOn(person)
-    const path = units.flatMap(({ reads }) => reads).find((prefix) => !isOpen(prefix))
+    const path = replicas.flatMap(({ reads }) => reads).find((prefix) => !isOpen(prefix))
     if (path === undefined) return
     if (person === null) throw tokenNeeded()
     const message =
@@ -233,11 +233,11 @@ export class ReportIntake {
     throw new CountersignError('NOT_A_READER', message, { details: { path } })
   }
 
-  #requireRevisions(units: readonly UnitReport[]): void {
-    const isAhead = ({ revision }: UnitReport): boolean => revision > this.#revisionMax
-    if (units.some(isAhead))
+  #requireRevisions(replicas: readonly ReplicaReport[]): void {
+    const isAhead = ({ revision }: ReplicaReport): boolean => revision > this.#revisionMax
+    if (replicas.some(isAhead))
       this.#revisionMax = this.#options.present.revision() + revisionsAheadMax
-    const ahead = units.find(isAhead)
+    const ahead = replicas.find(isAhead)
     if (ahead === undefined) return
     const next = 'Report the index (`revision`) that came with the values.'
     throw failure('BODY_INVALID', `There is no index ${ahead.revision} yet.`, next, {

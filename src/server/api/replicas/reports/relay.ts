@@ -1,13 +1,13 @@
 /**
- * Speaks for units: it watches their silence, and reports them in batches that it signs. A node then checks one
- * signature for hundreds of units, and hears a unit only when it changes and once in a cycle.
+ * Speaks for replicas: it watches their silence, and reports them in batches that it signs. A node then checks one
+ * signature for hundreds of replicas, and hears a replica only when it changes and once in a cycle.
  */
 import {
   limits,
   type Id,
   type PlainReport,
   type ReportBody,
-  type UnitReport,
+  type ReplicaReport,
 } from '../../../../core/approval/index.js'
 import { CountersignError } from '../../../../base/errors.js'
 import { ReportDates } from '../../../../base/report-dates.js'
@@ -48,9 +48,9 @@ const everyMs = 2000
 /** These two keep a relay's batches within the rate that a node allows one signer. */
 const changedInTickMax = 2000
 const troubledInHeartbeatMax = 200
-/** A small relay repeats all its units in every heartbeat. */
+/** A small relay repeats all its replicas in every heartbeat. */
 const sliceMin = 100
-/** Room for the fields of a report around its units. */
+/** Room for the fields of a report around its replicas. */
 const headBytes = 1024
 
 export class ReportRelay {
@@ -77,7 +77,7 @@ export class ReportRelay {
     })
   }
 
-  /** The number of units that it reports for. */
+  /** The number of replicas that it reports for. */
   get size(): number {
     return this.#listening.registry.size
   }
@@ -108,13 +108,13 @@ export class ReportRelay {
     return 'taken'
   }
 
-  /** Completes a unit's question with the names under which the nodes get its reports. */
+  /** Completes a replica's question with the names under which the nodes get its reports. */
   asReported(question: TurnQuestion, caller: Id | null): TurnQuestion {
     const relay = question.relay || (this.#options.signer()?.person ?? '')
     return { ...question, relay, person: question.person || (caller ?? relay) }
   }
 
-  /** Records that reports of this person were turned away, so that its units do not count as silent for that. */
+  /** Records that reports of this person were turned away, so that its replicas do not count as silent for that. */
   missed(person: Id): void {
     this.#listening.registry.missed(person, this.#listening.now())
   }
@@ -122,7 +122,7 @@ export class ReportRelay {
   /** Call it every `reportTickMs`. Resolves when what was due is sent, and never rejects. */
   async tick(): Promise<void> {
     const nowMs = this.#listening.now()
-    // A relay has few enough units, and its heartbeat must not wait for other work.
+    // A relay has few enough replicas, and its heartbeat must not wait for other work.
     atOnce(this.#listening.registry.advance(nowMs))
     if (this.#isSending) return
     const changed = firstOf(this.#changed, changedInTickMax)
@@ -138,14 +138,14 @@ export class ReportRelay {
     }
   }
 
-  /** Without units it sends no batch, so only a sender can confirm that a jump has set the wall clock right. */
+  /** Without replicas it sends no batch, so only a sender can confirm that a jump has set the wall clock right. */
   #followWallClock(senderMs: number): void {
     const agrees = (ms: number): boolean => Math.abs(ms - senderMs) <= reportClockSkewMsMax
     const wallMs = this.#options.clock.wallMs()
     if (agrees(wallMs) && !agrees(this.nowMs())) this.#dates.follow(wallMs)
   }
 
-  #due(changed: readonly string[], nowMs: number): readonly UnitReport[] {
+  #due(changed: readonly string[], nowMs: number): readonly ReplicaReport[] {
     const { registry } = this.#listening
     const isHeartbeat = Math.abs(nowMs - this.#heartbeatAtMs) >= everyMs
     if (!isHeartbeat) return this.#reportsOf(changed, nowMs)
@@ -166,17 +166,17 @@ export class ReportRelay {
     return all.filter((_one, at) => at % slices === this.#heartbeats % slices)
   }
 
-  #reportsOf(keys: readonly string[], nowMs: number): readonly UnitReport[] {
+  #reportsOf(keys: readonly string[], nowMs: number): readonly ReplicaReport[] {
     return keys.flatMap((key) => {
       const report = this.#listening.registry.reportOf(key, nowMs)
-      // A troubled unit goes to the end of the set, so that all of them get their turn.
+      // A troubled replica goes to the end of the set, so that all of them get their turn.
       this.#troubled.delete(key)
       if (report?.problem !== undefined) this.#troubled.add(key)
       return report ?? []
     })
   }
 
-  async #send(due: readonly UnitReport[]): Promise<void> {
+  async #send(due: readonly ReplicaReport[]): Promise<void> {
     const signer = due.length === 0 ? null : this.#options.signer()
     if (signer === null) return
     const { person, key } = signer
@@ -205,17 +205,17 @@ function firstOf(keys: ReadonlySet<string>, count: number): readonly string[] {
   return [...keys].slice(0, count)
 }
 
-function* batchesOf(units: readonly UnitReport[]): Generator<readonly UnitReport[]> {
-  let batch: UnitReport[] = []
+function* batchesOf(replicas: readonly ReplicaReport[]): Generator<readonly ReplicaReport[]> {
+  let batch: ReplicaReport[] = []
   let bytes = headBytes
-  for (const unit of units) {
-    const size = Buffer.byteLength(JSON.stringify(unit)) + 1
+  for (const replica of replicas) {
+    const size = Buffer.byteLength(JSON.stringify(replica)) + 1
     if (batch.length === limits.reportUnitsMax || bytes + size > limits.reportBytesMax) {
       yield batch
       batch = []
       bytes = headBytes
     }
-    batch.push(unit)
+    batch.push(replica)
     bytes += size
   }
   yield batch

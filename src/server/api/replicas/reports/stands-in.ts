@@ -1,4 +1,4 @@
-/** A unit that moves from one relay to another must not stay silent at the first. But no stranger may hide its silence. */
+/** A replica that moves from one relay to another must not stay silent at the first. But no stranger may hide its silence. */
 import { documentsIn, type Id } from '../../../../core/approval/index.js'
 import { membersOf, type StandsIn } from '../../../../domain/rollouts/index.js'
 import type { PresentState } from '../../../node/ports/index.js'

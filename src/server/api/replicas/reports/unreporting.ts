@@ -4,7 +4,7 @@ import {
   limits,
   type Id,
   type Reader,
-  type UnitReport,
+  type ReplicaReport,
 } from '../../../../core/approval/index.js'
 import { unreportingMax } from '../limits.js'
 
@@ -12,7 +12,7 @@ import { unreportingMax } from '../limits.js'
 const lingerMs = 60_000
 
 interface NamedReader {
-  report: UnitReport
+  report: ReplicaReport
   open: number
   closedAtMs: number
 }
@@ -42,7 +42,7 @@ export class NamedReaders {
   }
 
   /** Forgets the readers that are gone. */
-  current(): readonly UnitReport[] {
+  current(): readonly ReplicaReport[] {
     const sinceMs = this.#wallMs() - lingerMs
     for (const [key, { open, closedAtMs }] of this.#readers) {
       if (open === 0 && closedAtMs < sinceMs) this.#readers.delete(key)
@@ -59,12 +59,12 @@ export class NamedReaders {
   }
 }
 
-type Reading = Reader & Pick<UnitReport, 'reads'>
+type Reading = Reader & Pick<ReplicaReport, 'reads'>
 
 /** Returns null for a reader that no report can hold, because the nodes would refuse the whole batch. */
-function reportOf(reader: Reading, person: Id | null): UnitReport | null {
-  const unit = { ...reader, revision: 0 }
-  const { kind } = decodePlainReport({ everyMs: limits.reportEveryMsMin, units: [unit] })
+function reportOf(reader: Reading, person: Id | null): ReplicaReport | null {
+  const replica = { ...reader, revision: 0 }
+  const { kind } = decodePlainReport({ everyMs: limits.reportEveryMsMin, units: [replica] })
   if (kind === 'refused') return null
-  return { ...unit, presence: 'unreporting', ...(person !== null && { person }) }
+  return { ...replica, presence: 'unreporting', ...(person !== null && { person }) }
 }

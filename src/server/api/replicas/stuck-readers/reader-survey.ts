@@ -9,9 +9,9 @@ import { findStragglers, type Fleet } from '../adoptions.js'
 import { isGuest } from './guests.js'
 import { peerGuestsMax } from '../limits.js'
 import { Sightings } from './sightings.js'
-import { StoppedUnits } from './stopped-units.js'
+import { StoppedReplicas } from './stopped-units.js'
 
-/** Comparing every unit with the latest changes is the costly part. */
+/** Comparing every replica with the latest changes is the costly part. */
 const trackEveryMs = 10_000
 /** A peer repeats its list every two seconds while that is not empty. */
 const peerListMs = 6000
@@ -22,7 +22,7 @@ const peerListMax = 100
 
 export class ReaderSurvey {
   readonly sightings: Sightings
-  /** What this node has seen in calls. Every node has the reports of units, so those need not be passed on. */
+  /** What this node has seen in calls. Every node has the reports of replicas, so those need not be passed on. */
   own: readonly ReaderFinding[] = []
   all: readonly ReaderFinding[] = []
   /** Guests have prefixes, so they are kept apart from the verdict, which names no path. */
@@ -32,7 +32,7 @@ export class ReaderSurvey {
   readonly #present: PresentState
   readonly #nowMs: () => number
   readonly #wallMs: () => number
-  readonly #units = new StoppedUnits()
+  readonly #replicas = new StoppedReplicas()
   readonly #ofPeers = new Map<
     string,
     {
@@ -68,29 +68,29 @@ export class ReaderSurvey {
 
   *update(): Steps<void> {
     const nowMs = this.#nowMs()
-    const ofUnits = yield* this.#findUnits(nowMs)
+    const ofReplicas = yield* this.#findReplicas(nowMs)
     for (const [peer, { atMs }] of this.#ofPeers)
       if (nowMs - atMs > peerListMs) this.#ofPeers.delete(peer)
     this.own = this.sightings.current()
     this.ownGuests = this.sightings.guests.current()
     const peers = [...this.#ofPeers.values()]
     this.guests = [...this.ownGuests, ...peers.flatMap(({ guests }) => guests)]
-    this.all = selectFindings([...peers.flatMap(({ list }) => list), ...this.own, ...ofUnits])
+    this.all = selectFindings([...peers.flatMap(({ list }) => list), ...this.own, ...ofReplicas])
   }
 
-  *#findUnits(nowMs: number): Steps<readonly ReaderFinding[]> {
+  *#findReplicas(nowMs: number): Steps<readonly ReaderFinding[]> {
     const sinceMs = this.#wallMs() - unheardMsMax
-    const units = yield* filterInSteps(
+    const replicas = yield* filterInSteps(
       yield* this.#fleet.units(),
       ({ heardAt }) => heardAt >= sinceMs,
     )
-    if (units.length === 0) return []
+    if (replicas.length === 0) return []
     if (nowMs - this.#trackedAtMs >= trackEveryMs) {
       this.#trackedAtMs = nowMs
       const changes = yield* paced(this.#fleet.deliveries)
-      const { stragglers } = yield* findStragglers(this.#fleet, units, changes)
-      yield* this.#units.track(units, stragglers, nowMs)
+      const { stragglers } = yield* findStragglers(this.#fleet, replicas, changes)
+      yield* this.#replicas.track(replicas, stragglers, nowMs)
     }
-    return yield* this.#units.find(units, this.#present.filterFor(null).seesAllOf, nowMs)
+    return yield* this.#replicas.find(replicas, this.#present.filterFor(null).seesAllOf, nowMs)
   }
 }

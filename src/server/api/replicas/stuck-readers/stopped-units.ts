@@ -1,49 +1,49 @@
-/** Finds the services whose units refuse a change, wait behind stopped turns, or stay behind without saying why. */
+/** Finds the services whose replicas refuse a change, wait behind stopped turns, or stay behind without saying why. */
 import { deploymentsPrefix, epochStartIndex } from '../../../../core/approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../../../base/lists-in-steps.js'
 import type { Steps } from '../../../../base/steps.js'
-import { takesAtRestart, type KnownUnit } from '../../../../domain/rollouts/index.js'
+import { takesAtRestart, type KnownReplica } from '../../../../domain/rollouts/index.js'
 import type { ReaderFinding } from '../../../../domain/queries/index.js'
 import { behindMsMax, sightingsPerSourceMax } from '../limits.js'
 
-/** The units of one service that lack a change, and have the same revision. */
+/** The replicas of one service that lack a change, and have the same revision. */
 interface Queue {
   readonly names: ReadonlySet<string>
   /** When the last one left it. Replicas restart in turns, so a queue that gets shorter is not stuck. */
   readonly movedAtMs: number
 }
 
-const queueKey = ({ person, reads, revision }: KnownUnit): string =>
+const queueKey = ({ person, reads, revision }: KnownReplica): string =>
   `${person} ${revision} ${reads.join(' ')}`
 
-const isThere = ({ presence, problem, isReplaced }: KnownUnit): boolean =>
+const isThere = ({ presence, problem, isReplaced }: KnownReplica): boolean =>
   presence === 'reporting' && !isReplaced && problem?.kind !== 'silent'
 
 /** A program may be meant to restart late, and a release may take many minutes to roll out. */
-const mayTakeLong = (unit: KnownUnit): boolean =>
-  takesAtRestart(unit) || unit.reads.every((path) => path.startsWith(deploymentsPrefix))
+const mayTakeLong = (replica: KnownReplica): boolean =>
+  takesAtRestart(replica) || replica.reads.every((path) => path.startsWith(deploymentsPrefix))
 
 /** No change tells people of a stopped restore, so it has a finding of its own. */
-const kindOfStop = ({ revision, turn }: KnownUnit): string =>
+const kindOfStop = ({ revision, turn }: KnownReplica): string =>
   revision < epochStartIndex(turn?.revision ?? 0) ? 'unrestored' : 'stopped'
 
-export class StoppedUnits {
+export class StoppedReplicas {
   #queues: ReadonlyMap<string, Queue> = new Map();
 
-  /** `stragglers` lack one of the latest changes. A unit stays in its queue when that change is no longer among them. */
+  /** `stragglers` lack one of the latest changes. A replica stays in its queue when that change is no longer among them. */
   *track(
-    units: readonly KnownUnit[],
-    stragglers: ReadonlySet<KnownUnit>,
+    replicas: readonly KnownReplica[],
+    stragglers: ReadonlySet<KnownReplica>,
     nowMs: number,
   ): Steps<void> {
-    // A unit at revision 0 is still starting.
+    // A replica at revision 0 is still starting.
     const behind = yield* filterInSteps(
-      units,
-      (unit) =>
-        isThere(unit) &&
-        unit.revision > 0 &&
-        !mayTakeLong(unit) &&
-        (stragglers.has(unit) || this.#queueOf(unit) !== undefined),
+      replicas,
+      (replica) =>
+        isThere(replica) &&
+        replica.revision > 0 &&
+        !mayTakeLong(replica) &&
+        (stragglers.has(replica) || this.#queueOf(replica) !== undefined),
     )
     const queues = new Map<string, Queue>()
     yield* eachInSteps([...(yield* groupInSteps(behind, queueKey))], ([key, members]) => {
@@ -55,30 +55,31 @@ export class StoppedUnits {
     this.#queues = queues
   }
 
-  /** Everybody sees the result, so it has no reasons, and names a unit only if everybody may read what that reads. */
+  /** Everybody sees the result, so it has no reasons, and names a replica only if everybody may read what that reads. */
   *find(
-    units: readonly KnownUnit[],
+    replicas: readonly KnownReplica[],
     isPublic: (prefix: string) => boolean,
     nowMs: number,
   ): Steps<readonly ReaderFinding[]> {
     const found = new Map<string, ReaderFinding & { units: number }>()
-    yield* eachInSteps(units, (unit) => {
-      if (!isThere(unit)) return
-      const { person, signer, problem, reads } = unit
+    yield* eachInSteps(replicas, (replica) => {
+      if (!isThere(replica)) return
+      const { person, signer, problem, reads } = replica
       const isRefusing = problem?.kind === 'refused'
-      const isBehind = nowMs - (this.#queueOf(unit)?.movedAtMs ?? nowMs) >= behindMsMax
-      const isStopped = unit.turn?.isStopped === true
+      const isBehind = nowMs - (this.#queueOf(replica)?.movedAtMs ?? nowMs) >= behindMsMax
+      const isStopped = replica.turn?.isStopped === true
       if (!isRefusing && !isBehind && !isStopped) return
-      const kind = isRefusing ? 'refusing' : isStopped ? kindOfStop(unit) : 'behind'
+      const kind = isRefusing ? 'refusing' : isStopped ? kindOfStop(replica) : 'behind'
       const key = `${kind} ${person} ${signer} ${reads.join(' ')}`
       const finding = found.get(key) ?? {
         kind,
         person,
         // Somebody's own program may not say when it waits on purpose.
-        isFault: isRefusing || kind === 'unrestored' || (isBehind && unit.readMode !== undefined),
+        isFault:
+          isRefusing || kind === 'unrestored' || (isBehind && replica.readMode !== undefined),
         units: 0,
-        revision: isRefusing ? problem.revision : unit.revision,
-        ...(reads.every(isPublic) && { name: unit.unit }),
+        revision: isRefusing ? problem.revision : replica.revision,
+        ...(reads.every(isPublic) && { name: replica.unit }),
         ...(signer !== person && { through: signer }),
       }
       finding.units += 1
@@ -91,8 +92,8 @@ export class StoppedUnits {
     return [...bySigner.values()].flatMap((findings) => findings.slice(0, sightingsPerSourceMax))
   }
 
-  #queueOf(unit: KnownUnit): Queue | undefined {
-    const queue = this.#queues.size === 0 ? undefined : this.#queues.get(queueKey(unit))
-    return queue?.names.has(unit.unit) === true ? queue : undefined
+  #queueOf(replica: KnownReplica): Queue | undefined {
+    const queue = this.#queues.size === 0 ? undefined : this.#queues.get(queueKey(replica))
+    return queue?.names.has(replica.unit) === true ? queue : undefined
   }
 }

@@ -8,7 +8,7 @@ import { operations } from '../operations.js'
 import type { ReaderOf } from '../page/page-reader.js'
 import { changeParams } from '../routes.js'
 
-/** A change that is not active has no units. That is no error, because the page asks for every change. */
+/** A change that is not active has no replicas. That is no error, because the page asks for every change. */
 export function addAdoptionRoute(
   server: FastifyInstance,
   readers: { readonly of: ReaderOf; readonly callers: ConfigCallers },

@@ -1,6 +1,6 @@
 import type { ChangeState } from '../../../../core/approval/index.js'
 import { CountersignError } from '../../../../base/errors.js'
-import type { NodeReads } from '../../access/index.js'
+import type { AccessReads } from '../../access/index.js'
 import { changesListedMax } from '../limits.js'
 
 export const changeFilters = {
@@ -21,7 +21,7 @@ export const cursorOf = (indexes: readonly number[] | null): string | null =>
 
 /** Parses a list of states such as `open,approved`. Throws INPUT_INVALID. */
 export function statesIn(
-  node: NodeReads,
+  node: AccessReads,
   text: string | undefined,
 ): { readonly states?: readonly ChangeState[] } {
   if (text === undefined) return {}

@@ -22,7 +22,7 @@ import { changesPage, differenceOf, rowsOf } from '../../reading/index.js'
 import { candidatesShownMax, changesSearchedMax, findingsShownMax } from '../limits.js'
 
 export interface ChangesView {
-  readonly changes: readonly ChangeRow[]
+  readonly changes: readonly ListedChangeRow[]
   /** The applied index at which the list was read. */
   readonly revision: number
   /** Pass as `before` to get the next page. Null on the last page. */
@@ -36,7 +36,7 @@ export interface RelatedAnswer {
 
 export interface SearchAnswer {
   /** A short or empty list is not the end: only a null `next` is. */
-  readonly changes: readonly ChangeRow[]
+  readonly changes: readonly ListedChangeRow[]
   /** Pass as `cursor` to continue. Null once every change has been searched. */
   readonly next: string | null
   /** The number of changes that this request examined. */
@@ -44,7 +44,7 @@ export interface SearchAnswer {
   readonly revision: number
 }
 
-export interface ChangeRow {
+export interface ListedChangeRow {
   readonly changeId: string
   readonly kind: ChangeView['kind']
   readonly state: ChangeState
@@ -85,7 +85,7 @@ export interface ChangeRow {
   /** Set for an active emergency change: who has ratified it (approved it afterwards), and what is missing. */
   readonly ratification: {
     readonly by: readonly string[]
-    readonly missing: ChangeRow['missing']
+    readonly missing: ListedChangeRow['missing']
     readonly isOverwritten?: true
     readonly retiresSecret?: true
   } | null
@@ -94,7 +94,7 @@ export interface ChangeRow {
   /** The trials of an open change that have a result. Absent if there are none. */
   readonly trials?: readonly TrialSummary[]
   /** A summary of the risk report. Null while there is no report. */
-  readonly risk: RiskRow | null
+  readonly risk: ListedRiskRow | null
   /** Set for an open change that gets no risk report for this reason. */
   readonly hasOnlySecrets?: true
   /** Why an open change is blocked, or why a closed one ended. Null if there is no such reason. */
@@ -106,7 +106,7 @@ export interface RolloutRow extends RolloutSummary {
   readonly untilMs: number | null
 }
 
-export interface RiskRow {
+export interface ListedRiskRow {
   readonly tier: string
   readonly rating: Rating
   /** The most severe finding comes first. */
@@ -157,12 +157,12 @@ export function* searchInSteps(now: () => ConfigReads, search: ChangeSearch): St
 export function changeRows(
   now: () => ConfigReads,
   changeIds: readonly string[],
-): Steps<readonly ChangeRow[]> {
+): Steps<readonly ListedChangeRow[]> {
   return rowsOf(now, changeIds, (changeId) => rowIfVisible(now(), changeId))
 }
 
 /** A restricted change is omitted without an error, as in every list, so that its existence is not revealed. */
-function rowIfVisible(reads: ConfigReads, changeId: string): ChangeRow | undefined {
+function rowIfVisible(reads: ConfigReads, changeId: string): ListedChangeRow | undefined {
   const change = outlineIfVisible(reads, changeId)
   return change && changeRow(reads, change)
 }
@@ -177,7 +177,7 @@ export function outlineIfVisible(reads: ConfigReads, changeId: string): ChangeOu
   }
 }
 
-function changeRow(reads: ConfigReads, change: ChangeOutline): ChangeRow {
+function changeRow(reads: ConfigReads, change: ChangeOutline): ListedChangeRow {
   const { review, explanation } = change
   const reason = explanation?.blocked[0] ?? change.closed?.reason
   return {
@@ -229,7 +229,7 @@ function rolloutRow({ rollout }: ChangeOutline): RolloutRow | null {
 }
 
 /** Omits the messages of findings, because they quote values, and the basis, which shows what nothing guards. */
-function riskRow({ reports: [shown] }: ChangeOutline): RiskRow | null {
+function riskRow({ reports: [shown] }: ChangeOutline): ListedRiskRow | null {
   if (shown === undefined) return null
   const [part] = shown.detached
   const decoded = part === undefined ? null : decodeDetached(part)
@@ -248,7 +248,7 @@ function riskRow({ reports: [shown] }: ChangeOutline): RiskRow | null {
 
 function missingApprovals({
   seats: requiredApprovals,
-}: Pick<ChangeView['explanation'], 'seats'>): ChangeRow['missing'] {
+}: Pick<ChangeView['explanation'], 'seats'>): ListedChangeRow['missing'] {
   return requiredApprovals
     .filter((required) => required.filledBy === undefined)
     .map((required) => ({

@@ -14,7 +14,7 @@ import {
   recordOf,
   releaseRows,
   releasesOf,
-  type Evidence,
+  type OrderEvidence,
   type RecordedDeployment,
 } from '../../../../domain/deployments/index.js'
 import {
@@ -87,7 +87,7 @@ function* findDeployments(
     }
   }
   deployments.sort((a, b) => b.revision - a.revision)
-  const evidence = new Map<string, Evidence | undefined>()
+  const evidence = new Map<string, OrderEvidence | undefined>()
   for (const { row, by } of contestedAmong(deployments, changes)) {
     if (evidence.has(by.changeId)) continue
     evidence.set(by.changeId, yield* evidenceFor(now, row.path, by))
@@ -100,7 +100,7 @@ function* evidenceFor(
   now: () => ConfigReads,
   prefix: Path,
   by: DeployingChange,
-): Steps<Evidence | undefined> {
+): Steps<OrderEvidence | undefined> {
   const search = { prefix, limit: originalsSearchedMax }
   const ids = by.kind === 'emergency' ? (yield* searchInSteps(now, search)).changeIds : []
   const rows = ids.flatMap((id) => outlineIfVisible(now(), id) ?? [])

@@ -4,7 +4,7 @@ import { deploymentLimits, deploymentsPrefix } from '../../../../domain/deployme
 import type { ConfigCallers } from '../../../node/config/index.js'
 import type { ConfigReads } from '../../../node/ports/index.js'
 import type { ChangeSearch } from '../../../../domain/queries/index.js'
-import type { NodeReads } from '../../access/index.js'
+import type { AccessReads } from '../../access/index.js'
 import { admit, readFor, withQuery, type RouteRow } from '../../http/index.js'
 import { differenceOf, readInSlices, readPaced, type ViewClock } from '../../reading/index.js'
 import { behindOf, changeFilters, cursorOf, cursorSchema, statesIn } from './change-filters.js'
@@ -157,7 +157,7 @@ export function addDeploymentsRoute(
   )
 }
 
-function searchOf(node: NodeReads, query: SearchQuery): ChangeSearch {
+function searchOf(node: AccessReads, query: SearchQuery): ChangeSearch {
   const { q = '', from, to, dated, state, cursor, ...rest } = query
   const during = {
     from: from ?? 0,

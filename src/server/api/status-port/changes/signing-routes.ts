@@ -39,7 +39,7 @@ import type {
   TrialView,
 } from '../../../../domain/queries/index.js'
 import type { CheckResultView, CheckView } from '../../../../core/state-machine/index.js'
-import { isNoise, requireSigned, weighMessage, type NodeReads } from '../../access/index.js'
+import { isNoise, requireSigned, weighMessage, type AccessReads } from '../../access/index.js'
 import {
   admit,
   Encoded,
@@ -108,7 +108,7 @@ const changeSchema = {
 export function addChangeRoute(
   server: FastifyInstance,
   { of: readerOf, callers }: { readonly callers: ConfigCallers; readonly of: ReaderOf },
-  units: Fleet,
+  replicas: Fleet,
   wallMs: () => number,
 ): void {
   server.get<{ Params: { changeId: string }; Querystring: { asker?: string } }>(
@@ -123,13 +123,13 @@ export function addChangeRoute(
         (now: () => ConfigReads) =>
           changeAnswer(
             now,
-            units,
+            replicas,
             changeId,
             { asker: request.query.asker, nowMs: wallMs() },
             readerOf(request).node.filter().seesAllOf,
           ),
       )
-      const change = await withServiceWarnings(units, value.change, value.change.changeId)
+      const change = await withServiceWarnings(replicas, value.change, value.change.changeId)
       return sendJson(reply, { ...value, change })
     },
   )
@@ -138,7 +138,7 @@ export function addChangeRoute(
 /** Throws UNKNOWN_CHANGE. */
 function* changeAnswer(
   now: () => ConfigReads,
-  units: Fleet,
+  replicas: Fleet,
   given: string,
   { asker, nowMs }: { readonly asker: Id | undefined; readonly nowMs: number },
   maySee: (path: string) => boolean,
@@ -151,7 +151,7 @@ function* changeAnswer(
   const groups = groupsAround(now(), change, asker)
   const revision = now().status().appliedIndex
   const before = yield* entriesBefore(now, change, revision)
-  const warned = yield* warnedChange(now, units, change, maySee)
+  const warned = yield* warnedChange(now, replicas, change, maySee)
   yield 0
   return { change: shown(warned), before, groups, revision }
 }
@@ -309,7 +309,7 @@ interface Body {
 /** A preview reveals information about values, so the caller must also be admitted by `readers`. */
 export function addMessageRoutes(
   server: FastifyInstance,
-  node: NodeReads,
+  node: AccessReads,
   port: MessagesPort,
   readers: { readonly callers: ConfigCallers; readonly of: ReaderOf },
 ): void {

@@ -7,8 +7,14 @@ import type {
   RolloutWait,
   WaitingListed,
 } from '../../../../domain/queries/index.js'
-import { isStop, rankWaiting, readInSlices, type Caller, type Ranked } from '../../reading/index.js'
-import { changeRows, type ChangeRow } from './changes-view.js'
+import {
+  isStop,
+  rankWaiting,
+  readInSlices,
+  type AnsweredCaller,
+  type Ranked,
+} from '../../reading/index.js'
+import { changeRows, type ListedChangeRow } from './changes-view.js'
 import type { PageReader } from '../page/page-reader.js'
 
 export interface WaitingAnswer {
@@ -28,7 +34,7 @@ export interface WaitingList {
   readonly changes: readonly WaitingRow[]
 }
 
-export interface WaitingRow extends ChangeRow {
+export interface WaitingRow extends ListedChangeRow {
   readonly needs: WaitingListed['needs'] | RolloutNeed
   /** The people whose questions no author has answered. */
   readonly askedBy: readonly string[]
@@ -42,7 +48,7 @@ export async function waitingView(
     person,
     limit,
     caller,
-  }: { readonly person?: string; readonly limit: number; readonly caller: Caller },
+  }: { readonly person?: string; readonly limit: number; readonly caller: AnsweredCaller },
   nowMs: number,
 ): Promise<WaitingAnswer> {
   const { own, others, rollouts } = await rankWaiting({ node, name: token }, person, nowMs)

@@ -4,7 +4,7 @@ import { maxOf } from '../../../../base/lists.js'
 import { keepsRunningText } from '../../../../domain/deployments/words/index.js'
 import type { Steps } from '../../../../base/steps.js'
 import { medianOf } from '../../../../domain/incidents/index.js'
-import type { ConfigReads, SignalFacts, SignalsPort } from '../../../node/ports/index.js'
+import type { ConfigReads, MetricFacts, MetricsPort } from '../../../node/ports/index.js'
 import { decodeDetached, type Json } from '../../../../core/signing/index.js'
 import type {
   ChangeView,
@@ -89,26 +89,26 @@ function evidenceIn([part]: DetectionView['detached']): Json | null {
 }
 
 /**
- * This node's data from around an incident: raw samples, units (the instances that report them) with and without the
+ * This node's data from around an incident: raw samples, replicas (the instances that report them) with and without the
  * change, and other changes activated then. Samples are kept only in memory, for about an hour. The evidence that
  * detectors signed stays with the incident.
  */
-export interface IncidentSignals {
+export interface IncidentMetrics {
   /** The node that collected the samples. */
   readonly nodeId: string
   readonly from: number
   readonly to: number
-  /** Signals that a detector named come first. */
-  readonly signals: readonly SignalAround[]
+  /** Metrics that a detector named come first. */
+  readonly signals: readonly MetricAround[]
   /** In order of activation, including the incident's own change. */
   readonly wentLive: readonly Activation[]
 }
 
-export interface SignalAround extends Pick<
-  SignalFacts,
+export interface MetricAround extends Pick<
+  MetricFacts,
   'name' | 'unit' | 'direction' | 'intervalMs'
 > {
-  /** True if a detector named this signal. */
+  /** True if a detector named this metric. */
   readonly isBlamed: boolean
   readonly sources: readonly SourceAround[]
 }
@@ -118,12 +118,12 @@ interface SourceAround {
   readonly times: readonly number[]
   /** Null where the source was queried and had no value. */
   readonly values: readonly (number | null)[]
-  /** Null if the source does not distinguish units, or if the change was not staged. */
-  readonly units: UnitsAround | null
+  /** Null if the source does not distinguish replicas, or if the change was not staged. */
+  readonly units: ReplicasAround | null
 }
 
 /** The median of each group in each interval. Null where no unit of the group reported a value. */
-interface UnitsAround {
+interface ReplicasAround {
   readonly times: readonly number[]
   readonly withChange: readonly (number | null)[]
   readonly others: readonly (number | null)[]
@@ -142,11 +142,11 @@ interface Window {
 }
 
 /** Returns undefined if the change was neither blamed nor rolled back. */
-export function* signalsAround(
+export function* metricsAround(
   now: () => ConfigReads,
-  signals: Pick<SignalsPort, 'list' | 'samplesOf' | 'roundsOf' | 'readerOf'> | undefined,
+  signals: Pick<MetricsPort, 'list' | 'samplesOf' | 'roundsOf' | 'readerOf'> | undefined,
   { changeId, nowMs }: { readonly changeId: string; readonly nowMs: number },
-): Steps<Omit<IncidentSignals, 'nodeId'> | undefined> {
+): Steps<Omit<IncidentMetrics, 'nodeId'> | undefined> {
   const incident = now().incident(changeId)
   const change = now().change(changeId)
   if (incident === undefined || change === undefined) return undefined
@@ -163,7 +163,7 @@ export function* signalsAround(
       left -= sources.length
       return sources.length === 0 || signals === undefined
         ? []
-        : [signalAround({ facts, signals, change, seed, window }, blamed.has(facts.name), sources)]
+        : [metricAround({ facts, signals, change, seed, window }, blamed.has(facts.name), sources)]
     })
   return { ...window, signals: shown, wentLive: yield* activationsIn(now, incident, window) }
 }
@@ -176,19 +176,19 @@ function windowOf(incident: IncidentView, nowMs: number): Window {
   return { from, to: Math.min(nowMs, (endedAt ?? nowMs) + incidentAfterMs, from + incidentMsMax) }
 }
 
-interface SignalContext {
-  readonly facts: SignalFacts
-  readonly signals: Pick<SignalsPort, 'samplesOf' | 'roundsOf' | 'readerOf'>
+interface MetricContext {
+  readonly facts: MetricFacts
+  readonly signals: Pick<MetricsPort, 'samplesOf' | 'roundsOf' | 'readerOf'>
   readonly change: ChangeView
   readonly seed: string | undefined
   readonly window: Window
 }
 
-function signalAround(
-  context: SignalContext,
+function metricAround(
+  context: MetricContext,
   isBlamed: boolean,
-  sources: SignalFacts['sources'],
-): SignalAround {
+  sources: MetricFacts['sources'],
+): MetricAround {
   const { facts, signals, window } = context
   const { name, unit, direction, intervalMs } = facts
   return {
@@ -203,14 +203,14 @@ function signalAround(
         id,
         times: samples.map(({ at }) => at),
         values: samples.map(({ value }) => orNull(value)),
-        units: units === null ? null : unitsAround(context, id),
+        units: units === null ? null : replicasAround(context, id),
       }
     }),
   }
 }
 
-/** Before the activation, units are grouped as in the first stage, to show that both groups behaved alike then. */
-function unitsAround({ facts, signals, change, seed, window }: SignalContext, source: string) {
+/** Before the activation, replicas are grouped as in the first stage, to show that both groups behaved alike then. */
+function replicasAround({ facts, signals, change, seed, window }: MetricContext, source: string) {
   const { plan = [], moves = [], selections } = change.rollout ?? {}
   if (plan.length < 2 || moves.length === 0) return null
   const readerOf = (unit: string) => signals.readerOf(facts.name, source, unit)

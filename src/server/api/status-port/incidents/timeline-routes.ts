@@ -3,7 +3,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { CountersignError } from '../../../../base/errors.js'
 import type { Steps } from '../../../../base/steps.js'
 import type { ConfigCallers } from '../../../node/config/index.js'
-import type { ConfigReads, SignalFacts, SignalsPort } from '../../../node/ports/index.js'
+import type { ConfigReads, MetricFacts, MetricsPort } from '../../../node/ports/index.js'
 import type { FreezeSpan, Period, TimelineEvents } from '../../../../domain/queries/index.js'
 import { isAdmitted, readFor, withQuery, type RouteRow } from '../../http/index.js'
 import { readInSlices, type ViewClock } from '../../reading/index.js'
@@ -65,7 +65,7 @@ const parameters = {
 
 interface TimelineParts {
   readonly readers: { readonly of: ReaderOf; readonly callers: ConfigCallers }
-  readonly signals: SignalsPort | undefined
+  readonly signals: MetricsPort | undefined
   readonly clock: () => ViewClock
 }
 
@@ -155,12 +155,12 @@ function* differencesOf(
 const sampleBytes = 24
 
 function* seriesIn(
-  signals: SignalsPort,
+  metrics: MetricsPort,
   { from, to }: Period,
   chosen: string | undefined,
 ): Steps<readonly TimelineSeries[]> {
-  const rank = ({ alert, critical }: SignalFacts): number => (alert ? 0 : critical ? 1 : 2)
-  const sources = signals
+  const rank = ({ alert, critical }: MetricFacts): number => (alert ? 0 : critical ? 1 : 2)
+  const sources = metrics
     .list()
     .filter(({ name }) => chosen === undefined || name === chosen)
     .sort((a, b) => rank(a) - rank(b))
@@ -168,7 +168,7 @@ function* seriesIn(
   const series: TimelineSeries[] = []
   for (const { facts, source } of sources.slice(0, timelineSeriesMax)) {
     const { name, unit, direction, intervalMs, threshold, alert } = facts
-    const kept = signals.samplesOf(name, source, 0, Number.MAX_SAFE_INTEGER)
+    const kept = metrics.samplesOf(name, source, 0, Number.MAX_SAFE_INTEGER)
     const samples = kept.filter(({ at }) => from <= at && at <= to)
     series.push({
       name,

@@ -1,6 +1,6 @@
 /** The answers of `/timeline` and `/freezes`. */
 import type { FreezeSpan, Period, TimelineEvents } from '../../../../domain/queries/index.js'
-import type { NodeFailure, SignalFacts } from '../../../node/ports/index.js'
+import type { NodeFailure, MetricFacts } from '../../../node/ports/index.js'
 
 /** The reason is a value, so it is null for a caller that may not read the configuration on this port. */
 export interface FreezeRow extends Omit<FreezeSpan, 'reason'> {
@@ -13,7 +13,7 @@ export interface FreezesAnswer {
 }
 
 export interface TimelineSeries extends Pick<
-  SignalFacts,
+  MetricFacts,
   'name' | 'unit' | 'direction' | 'intervalMs' | 'threshold' | 'alert'
 > {
   readonly source: string
@@ -28,9 +28,9 @@ export interface TimelineAnswer extends Period, TimelineEvents, FreezesAnswer {
   /** Samples and failures are what this node has seen since it started. */
   readonly node: { readonly id: string; readonly startedAtMs: number }
   readonly failures: readonly NodeFailure[]
-  /** One for each source. Bad signals come first. */
+  /** One for each source. Bad metrics come first. */
   readonly series: readonly TimelineSeries[]
-  /** The names of all signals. */
+  /** The names of all metrics. */
   readonly signals: readonly string[]
   /** With `only=events`: the line of difference of the newest changes, by id. */
   readonly differences: Readonly<Record<string, string>>

@@ -1,7 +1,7 @@
 /** All listeners of a stream get the same events, so callers who may not read values have a stream of their own. */
 import type { FastifyRequest } from 'fastify'
 import type { ConfigCallers } from '../../../node/config/index.js'
-import type { NodeReads } from '../../access/index.js'
+import type { AccessReads } from '../../access/index.js'
 import { isAdmitted } from '../../http/index.js'
 import { Live, LiveUpdates, type LiveUpdatesParts } from './live.js'
 import { hidingValues } from './page-reader.js'
@@ -12,10 +12,10 @@ export interface LiveStreams extends Pick<Live, 'changed' | 'close'> {
 }
 
 export function liveStreams(
-  parts: LiveUpdatesParts & { readonly node: NodeReads },
+  parts: LiveUpdatesParts & { readonly node: AccessReads },
   config: ConfigCallers,
 ): LiveStreams {
-  const streamOf = (node: NodeReads): Live =>
+  const streamOf = (node: AccessReads): Live =>
     new Live({ look: new LiveUpdates({ ...parts, node }).look })
   const both = [streamOf(parts.node), streamOf(hidingValues(parts.node))] as const
   return {

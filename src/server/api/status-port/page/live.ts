@@ -7,9 +7,9 @@ import type { ServerResponse } from 'node:http'
 import { CountersignError } from '../../../../base/errors.js'
 import { shortId } from '../../../../base/short-id.js'
 import { compareCodeUnits, sha256OfText } from '../../../../core/signing/index.js'
-import type { ConfigReads, ResponsePort, SignalsPort } from '../../../node/ports/index.js'
+import type { ConfigReads, ResponsePort, MetricsPort } from '../../../node/ports/index.js'
 import type { MachineEvent } from '../../../../core/state-machine/index.js'
-import type { NodeReads } from '../../access/index.js'
+import type { AccessReads } from '../../access/index.js'
 import { eventStreamType, frameEvent } from '../../http/index.js'
 import type { Maintenance } from '../../cluster-health/index.js'
 import { readForAll, readInSlices, type ViewClock } from '../../reading/index.js'
@@ -183,8 +183,8 @@ const latestChanges = 30
 const latestIncidents = 5
 
 export interface LiveUpdatesParts {
-  readonly node: Omit<NodeReads, 'filter' | 'refuseOutsider' | 'seesAsSignerOf'>
-  readonly signals: SignalsPort | undefined
+  readonly node: Omit<AccessReads, 'filter' | 'refuseOutsider' | 'seesAsSignerOf'>
+  readonly signals: MetricsPort | undefined
   readonly maintenance?: Maintenance | undefined
   readonly units?: Fleet | undefined
   readonly response: ResponsePort | undefined
@@ -286,15 +286,15 @@ export interface OtherNode {
 }
 
 /** `address` is the host:port of a client port. */
-export type AskNode = (address: string) => Promise<ReportedStatus>
+export type AskOtherNode = (address: string) => Promise<ReportedStatus>
 
 /** Polls the other nodes, only while a page is open, so that one node's page can show the whole cluster. */
 export class OtherNodes {
-  readonly #fetchStatus: AskNode
+  readonly #fetchStatus: AskOtherNode
   readonly #known = new Map<string, OtherNode>()
   readonly #polling = new Set<string>()
 
-  constructor(ask: AskNode) {
+  constructor(ask: AskOtherNode) {
     this.#fetchStatus = ask
   }
 

@@ -12,24 +12,24 @@ import {
   nodeFor,
   servesLogToAll,
   type Callers,
-  type NodeReads,
+  type AccessReads,
   type ReaderIdentity,
 } from '../../access/index.js'
 import { isAdmitted } from '../../http/index.js'
-import type { Session } from '../../login/index.js'
+import type { LoginSession } from '../../login/index.js'
 
 const tokenHeader = 'countersign-token'
 
 export interface PageReader {
   /** The node, restricted to what this reader may see. */
-  readonly node: NodeReads
+  readonly node: AccessReads
   /** Absent for an anonymous reader. */
   readonly token?: string
   /** The person of the token, or else the address of the login. */
   readonly name?: string
 }
 
-type SessionOf = (request: FastifyRequest) => Session | undefined
+type SessionOf = (request: FastifyRequest) => LoginSession | undefined
 
 /** Throws RATE_LIMITED. */
 export type ReaderOf = (request: FastifyRequest) => PageReader
@@ -49,10 +49,10 @@ export function pageReaders(
 }
 
 /** Lists of changes are open to everybody who reaches the port, so their rows must not carry values to them. */
-export function hidingValues(node: NodeReads): NodeReads {
-  const read: NodeReads['read'] = (consistency, query) =>
+export function hidingValues(node: AccessReads): AccessReads {
+  const read: AccessReads['read'] = (consistency, query) =>
     node.read(consistency, (reads) => query({ ...reads, hidesValues: true }))
-  return Object.assign(Object.create(node) as NodeReads, { read })
+  return Object.assign(Object.create(node) as AccessReads, { read })
 }
 
 /** Entries, parts and snapshots hold every value. Programs send their token in `authorization`. */
@@ -102,6 +102,6 @@ function readerOfToken(callers: Callers, token: string): ReaderIdentity {
   }
 }
 
-function withLogin(reader: ReaderIdentity, session: Session | undefined): ReaderIdentity {
+function withLogin(reader: ReaderIdentity, session: LoginSession | undefined): ReaderIdentity {
   return session === undefined ? reader : { ...reader, login: session.login }
 }

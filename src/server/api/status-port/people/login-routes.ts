@@ -5,7 +5,7 @@ import { isLoopback } from '../../../../base/address.js'
 import { definedFields } from '../../../../base/defined-fields.js'
 import { CountersignError } from '../../../../base/errors.js'
 import type { LoginStart, LoginWishes } from '../../../../client/login/index.js'
-import type { Confirmed, LoginKey } from '../../../../domain/logins/index.js'
+import type { ConfirmedLogin, LoginKey } from '../../../../domain/logins/index.js'
 import {
   cookiesIn,
   pageOnly,
@@ -14,7 +14,12 @@ import {
   sessionCookiePrefix,
   type RouteRow,
 } from '../../http/index.js'
-import { loginBodyBytesMax, sessionLifeMs, type Logins, type Session } from '../../login/index.js'
+import {
+  loginBodyBytesMax,
+  sessionLifeMs,
+  type Logins,
+  type LoginSession,
+} from '../../login/index.js'
 
 export const loginRoutes: readonly RouteRow[] = [
   { path: '/login', what: 'the provider, and who is logged in. The page logs in and out here' },
@@ -43,7 +48,7 @@ function tokenIn(request: FastifyRequest, { clusterId }: Logins): string | undef
   return cookiesIn(request)[cookieOf(clusterId)]
 }
 
-export function sessionIn(request: FastifyRequest, logins: Logins): Session | undefined {
+export function sessionIn(request: FastifyRequest, logins: Logins): LoginSession | undefined {
   const token = tokenIn(request, logins)
   return token === undefined ? undefined : logins.sessionOf(token)
 }
@@ -101,7 +106,7 @@ export function addLoginRoutes(
   server.post<{ Body: Omit<LoginKey, 'clusterId'> & LoggedIn }>(
     '/login/verify',
     withTexts(['idToken', 'person', 'keyId']),
-    async (request): Promise<Confirmed> => {
+    async (request): Promise<ConfirmedLogin> => {
       admitReader(request)
       const { idToken, person, keyId } = request.body
       const key = { clusterId: logins.clusterId, person, keyId }

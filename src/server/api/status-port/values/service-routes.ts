@@ -1,7 +1,7 @@
 /** `GET /services` and `GET /service`. They show values, so they admit only callers that may read the configuration here. */
 import type { FastifyInstance } from 'fastify'
 import type { ConfigCallers } from '../../../node/config/index.js'
-import type { UnitsPort } from '../../../node/ports/index.js'
+import type { ReplicasPort } from '../../../node/ports/index.js'
 import type { ServiceQuery } from '../../../../domain/queries/index.js'
 import { answerService, answerServices } from '../../answers/index.js'
 import { admit, Encoded, readFor, sendJson } from '../../http/index.js'
@@ -18,7 +18,7 @@ const querystring = {
 export function addServiceViewRoutes(
   server: FastifyInstance,
   readers: { readonly of: ReaderOf; readonly callers: ConfigCallers },
-  units: UnitsPort,
+  units: ReplicasPort,
   clock: () => ViewClock,
 ): void {
   const wallMs = (): number => clock().nowMs

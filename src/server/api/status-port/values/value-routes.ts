@@ -5,7 +5,7 @@ import type { Steps } from '../../../../base/steps.js'
 import type { ConfigCallers } from '../../../node/config/index.js'
 import type { ConfigReads } from '../../../node/ports/index.js'
 import type { EntryView, HistoryView } from '../../../../domain/queries/index.js'
-import type { NodeReads } from '../../access/index.js'
+import type { AccessReads } from '../../access/index.js'
 import { admit, Encoded, pageOnly, readFor, sendJson, withQuery } from '../../http/index.js'
 import { entriesPage, readInSlices, valueAt } from '../../reading/index.js'
 import { listFlags, type FlagsAnswer, type FlagsQuery } from './flags-view.js'
@@ -69,7 +69,7 @@ export function addValueRoutes(
   readerOf: ReaderOf,
   callers: ConfigCallers,
 ): void {
-  const admitted = (request: FastifyRequest): NodeReads => {
+  const admitted = (request: FastifyRequest): AccessReads => {
     admit(request, callers)
     return readerOf(request).node
   }

@@ -26,14 +26,14 @@ import type {
 import type { EntryContent } from '../../../../core/state-machine/index.js'
 import { lostAccess } from './check-rights.js'
 import { checkSecret, type Sealed } from './check-secrets.js'
-import { restrictedCause, whoIs, type Cause, type Fault } from './faults.js'
+import { restrictedCause, whoIs, type FaultCause, type ServiceFault } from './faults.js'
 import type { KnownReader } from './known-readers.js'
-import type { LaterValues } from './later-values.js'
+import type { LaterStoredValues } from './later-values.js'
 import { untrustedShare, weightMax } from './limits.js'
 import { MovedValues } from './moved-values.js'
 import { findLastCopies, rateTakeovers } from './name-history.js'
-import type { StoredValues, Contents } from './stored-values.js'
-import { prepareDryRuns, performDryRun, type DryRun } from './dry-run.js'
+import type { StoredValues, StoredContents } from './stored-values.js'
+import { prepareDryRuns, performDryRun, type ServiceDryRun } from './dry-run.js'
 
 export interface CheckOptions {
   readonly scene: ChangeScene
@@ -42,25 +42,25 @@ export interface CheckOptions {
   readonly isTrusted: boolean
   readonly timeSlices: TimeSlices
   /** Runs a large dry run off the event loop. Without it, such a dry run has only the new values. */
-  readonly runAside: ((dryRun: DryRun) => Promise<readonly Cause[]>) | undefined
+  readonly runAside: ((dryRun: ServiceDryRun) => Promise<readonly FaultCause[]>) | undefined
 }
 
 /** What one input of a reader holds before and after the change. Readers with the same rights share it. */
 interface View {
-  readonly before: Contents
-  readonly after: Contents
+  readonly before: StoredContents
+  readonly after: StoredContents
   readonly secrets: readonly (readonly [Path, Sealed])[]
   readonly lost: readonly Path[]
   readonly isEmptied: boolean
   readonly mayHideClash: boolean
-  readonly dryRuns: Map<string, readonly Cause[]>
+  readonly dryRuns: Map<string, readonly FaultCause[]>
 }
 
 /** The change, the change followed by its rollback plan or by pending ends, or one choice of a standing approval. */
-export interface Round {
+export interface AnalysisRound {
   readonly writes: Writes
   readonly isInPlan: boolean
-  readonly later?: LaterValues
+  readonly later?: LaterStoredValues
   readonly views: Map<string, View>
 }
 
@@ -104,7 +104,11 @@ export class InputCheck {
     ]
   }
 
-  async run(reader: KnownReader, input: FileInput, round: Round): Promise<readonly Fault[]> {
+  async run(
+    reader: KnownReader,
+    input: FileInput,
+    round: AnalysisRound,
+  ): Promise<readonly ServiceFault[]> {
     const { scene, timeSlices } = this.#options
     const view = await timeSlices.run(this.#viewOf(reader, placesOf(input), round))
     if (view === undefined) return []
@@ -112,11 +116,11 @@ export class InputCheck {
     if (input.shared !== undefined && view.mayHideClash) this.#uncompared.add(who)
     const certainty = reader.mode === undefined ? 'if-environment' : 'certain'
     const causes = await this.#deliver(input, reader.mode?.allowed ?? [], view)
-    const faults: readonly Fault[] = [
+    const faults: readonly ServiceFault[] = [
       ...this.#findLosses(reader, input, view),
       ...(await timeSlices.run(this.#findMoves(reader, input, view, round))),
       ...(await timeSlices.run(this.#findSecretFaults(reader, input, view))),
-      ...[...(await this.#findLastCopies(input, view)), ...causes].map((cause): Fault => ({
+      ...[...(await this.#findLastCopies(input, view)), ...causes].map((cause): ServiceFault => ({
         who,
         certainty,
         ...cause,
@@ -129,8 +133,8 @@ export class InputCheck {
   async runRollback(
     reader: KnownReader,
     input: FileInput,
-    round: Round,
-  ): Promise<readonly Fault[]> {
+    round: AnalysisRound,
+  ): Promise<readonly ServiceFault[]> {
     const { scene, timeSlices } = this.#options
     const view = await timeSlices.run(this.#viewOf(reader, placesOf(input), round))
     if (view === undefined) return []
@@ -145,7 +149,7 @@ export class InputCheck {
     return causes.map((cause) => ({ who, of, certainty: 'certain', ...cause }))
   }
 
-  async #findLastCopies(input: FileInput, view: View): Promise<readonly Cause[]> {
+  async #findLastCopies(input: FileInput, view: View): Promise<readonly FaultCause[]> {
     const { scene, timeSlices } = this.#options
     if (scene.rollback === undefined || input.shared === undefined) return []
     if (!this.#spend(view.lost.join().length)) return []
@@ -157,7 +161,7 @@ export class InputCheck {
   *#viewOf(
     { person, gained = [] }: KnownReader,
     places: readonly string[],
-    { writes, views, isInPlan, later }: Round,
+    { writes, views, isInPlan, later }: AnalysisRound,
   ): Steps<View | undefined> {
     const { scene } = this.#options
     const hiddenBy = (rights: ReaderRights): readonly Restriction[] =>
@@ -237,7 +241,7 @@ export class InputCheck {
     reader: KnownReader,
     { from, shared, isOptional }: FileInput,
     { lost, isEmptied }: View,
-  ): readonly Fault[] {
+  ): readonly ServiceFault[] {
     const { scene } = this.#options
     const who = whoIs(reader, scene)
     const certainty =
@@ -271,8 +275,8 @@ export class InputCheck {
     reader: KnownReader,
     input: FileInput,
     view: View,
-    { writes }: Round,
-  ): Steps<readonly Fault[]> {
+    { writes }: AnalysisRound,
+  ): Steps<readonly ServiceFault[]> {
     const { scene } = this.#options
     if (scene.after !== scene.before || reader.isGuess === true) return []
     // Whether a value has moved tells of the old one, which a blind author must not learn.
@@ -287,8 +291,8 @@ export class InputCheck {
     reader: KnownReader,
     input: FileInput,
     { secrets }: View,
-  ): Steps<readonly Fault[]> {
-    const faults: Fault[] = []
+  ): Steps<readonly ServiceFault[]> {
+    const faults: ServiceFault[] = []
     for (const secret of secrets) {
       const { length } = secret[1].ciphertext
       if (faults.length === secretFaultsMax || !this.#spend(length)) break
@@ -308,7 +312,7 @@ export class InputCheck {
     input: FileInput,
     allowed: readonly string[],
     view: View,
-  ): Promise<readonly Cause[]> {
+  ): Promise<readonly FaultCause[]> {
     if (takesAll(input)) return []
     const key = [input.as, input.isOptional === true, input.omitsFlags === true, ...allowed].join(
       ' ',
@@ -318,13 +322,13 @@ export class InputCheck {
     // Nobody may learn whether a restricted value equals an open one.
     const isComparable = (path: Path): boolean => this.#shown.sees(path) && this.#usable.sees(path)
     const { scene, timeSlices } = this.#options
-    const attempt = async (filter: ReadFilter): Promise<readonly Cause[]> => {
+    const attempt = async (filter: ReadFilter): Promise<readonly FaultCause[]> => {
       const dryRuns = prepareDryRuns({ input, allowed }, view, filter, { scene, isComparable })
       return timeSlices.run(rateTakeovers(scene, await this.#try(dryRuns)))
     }
     let causes = await attempt(this.#shown)
     const hasMore = this.#usable !== this.#shown && !placesOf(input).every(this.#shown.seesAllOf)
-    const isNote = ({ certainty }: Cause): boolean => certainty === 'name-note'
+    const isNote = ({ certainty }: FaultCause): boolean => certainty === 'name-note'
     if (hasMore && causes.every(isNote)) {
       const more = (await attempt(this.#usable)).filter(({ why }) =>
         causes.every((one) => one.why !== why),
@@ -338,7 +342,7 @@ export class InputCheck {
   }
 
   /** Runs the first of the dry runs that the limits allow. */
-  async #try(prepare: Steps<readonly DryRun[]>): Promise<readonly Cause[]> {
+  async #try(prepare: Steps<readonly ServiceDryRun[]>): Promise<readonly FaultCause[]> {
     const { timeSlices, runAside } = this.#options
     if (!this.#spend(0)) return []
     for (const dryRun of await timeSlices.run(prepare)) {

@@ -12,17 +12,17 @@ import {
 } from '../../../../domain/formats/settings/without-parsers.js'
 import type { ChangeScene, Writes } from '../../../../domain/queries/index.js'
 import type { EntryContent } from '../../../../core/state-machine/index.js'
-import type { Fault } from './faults.js'
+import type { ServiceFault } from './faults.js'
 import { flatWeightOf } from './stored-values.js'
 
-export function* checkParts(scene: ChangeScene): Steps<readonly Fault[]> {
+export function* checkParts(scene: ChangeScene): Steps<readonly ServiceFault[]> {
   const faults = [...(yield* findIn(scene, scene.writes, false)), ...(yield* findUnused(scene))]
   return faults.length > 0 ? faults : yield* findIn(scene, scene.planned, true)
 }
 
-function* findUnused(scene: ChangeScene): Steps<readonly Fault[]> {
+function* findUnused(scene: ChangeScene): Steps<readonly ServiceFault[]> {
   const { writes } = scene
-  const faults: Fault[] = []
+  const faults: ServiceFault[] = []
   let filters: ReturnType<ChangeScene['filters']> | undefined
   for (const [list, parts] of groupedBy([...writes.keys()], listOfPart)) {
     if (list === undefined) continue
@@ -47,12 +47,16 @@ function* findUnused(scene: ChangeScene): Steps<readonly Fault[]> {
   return faults
 }
 
-function* findIn(scene: ChangeScene, writes: Writes, isInPlan: boolean): Steps<readonly Fault[]> {
+function* findIn(
+  scene: ChangeScene,
+  writes: Writes,
+  isInPlan: boolean,
+): Steps<readonly ServiceFault[]> {
   const contentAt = (path: Path): EntryContent | undefined => {
     const written = [writes, scene.writes].find((some) => some.has(path))
     return written === undefined ? scene.contentAt(path) : written.get(path)
   }
-  const faults: Fault[] = []
+  const faults: ServiceFault[] = []
   let filters: ReturnType<ChangeScene['filters']> | undefined
   for (const list of new Set(Array.from(writes.keys(), (path) => listOfPart(path) ?? path))) {
     const content = isSystemPath(list) ? undefined : contentAt(list)

@@ -12,14 +12,14 @@ import { paced } from '../../../../base/pacing.js'
 import type { Steps } from '../../../../base/steps.js'
 import { firstFew } from '../../../../base/wording.js'
 import type { ChangeScene, ReaderRights, ReadFilter } from '../../../../domain/queries/index.js'
-import { whoIs, type Cause, type Fault } from './faults.js'
+import { whoIs, type FaultCause, type ServiceFault } from './faults.js'
 import type { KnownReader } from './known-readers.js'
 import type { StoredValues } from './stored-values.js'
 
 const isRemoved = ({ person }: KnownReader, { after }: ChangeScene): boolean =>
   after.person(person ?? '')?.status === 'removed'
 
-/** A retired service is not meant to start again. Anybody can call a change a part, so running units still count. */
+/** A retired service is not meant to start again. Anybody can call a change a part, so running replicas still count. */
 export function isRetired(reader: KnownReader, scene: ChangeScene): boolean {
   if (scene.part === undefined) return false
   if (scene.part.removed.includes(reader.person ?? '')) return true
@@ -30,8 +30,8 @@ export function findLockOut(
   reader: KnownReader,
   scene: ChangeScene,
   shown: ReadFilter,
-): Fault | undefined {
-  // A risk report is kept, and would still be shown when the old units of a rename have long stopped.
+): ServiceFault | undefined {
+  // A risk report is kept, and would still be shown when the old replicas of a rename have long stopped.
   if (scene.part?.isManual === true && isRemoved(reader, scene)) {
     return {
       who: whoIs(reader, scene),
@@ -49,7 +49,7 @@ export function findLockOut(
 function findLostKey(
   { person, keyId }: KnownReader,
   { before, after, writes }: ChangeScene,
-): Cause | undefined {
+): FaultCause | undefined {
   if (person === null) return undefined
   const status = after.person(person)?.status ?? 'removed'
   if (status !== 'active') {
@@ -73,7 +73,7 @@ function findLostPlace(
   reader: KnownReader,
   { before, after }: ChangeScene,
   shown: ReadFilter,
-): Cause | undefined {
+): FaultCause | undefined {
   const { person, reads, signer } = reader
   const named = (place: string): string => (shown.mayWatch(place) ? place : 'a restricted path')
   const scope = after.services.get(person ?? '')?.prefixes ?? []
@@ -92,7 +92,7 @@ function findLostPlace(
   return lost === undefined ? undefined : lostAccess(reader, named(lost))
 }
 
-export const lostAccess = ({ person }: KnownReader, what: string): Cause => ({
+export const lostAccess = ({ person }: KnownReader, what: string): FaultCause => ({
   why: `It would no longer be allowed to read ${what}.`,
   advice:
     person === null
@@ -101,7 +101,7 @@ export const lostAccess = ({ person }: KnownReader, what: string): Cause => ({
 })
 
 /** Finds the readers who would need a change that they may read only in part. */
-export function* findUnverifiable(scene: ChangeScene): Steps<readonly Fault[]> {
+export function* findUnverifiable(scene: ChangeScene): Steps<readonly ServiceFault[]> {
   const stopped = yield* paced(() => scene.stoppedReaders())
   if (stopped === null) return []
   const cause = { why: stopped.why, advice: stopped.advice }
@@ -114,8 +114,8 @@ export function* findStrandedSecrets(
   scene: ChangeScene,
   stored: StoredValues,
   shown: ReadFilter,
-): Steps<readonly Fault[]> {
-  const faults: Fault[] = []
+): Steps<readonly ServiceFault[]> {
+  const faults: ServiceFault[] = []
   for (const record of scene.before.services.values()) {
     const { name, recipient } = record
     const { recipient: next, status } = scene.after.services.get(name) ?? {}

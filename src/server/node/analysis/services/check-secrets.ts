@@ -8,7 +8,7 @@ import {
 } from '../../../../core/approval/index.js'
 import type { ChangeScene, ReaderRights } from '../../../../domain/queries/index.js'
 import type { EntryContent } from '../../../../core/state-machine/index.js'
-import { whoIs, type Cause, type Fault } from './faults.js'
+import { whoIs, type FaultCause, type ServiceFault } from './faults.js'
 import { overlap, type KnownReader } from './known-readers.js'
 
 export type Sealed = Extract<EntryContent, { readonly kind: 'sealed' }>
@@ -18,11 +18,11 @@ export function checkSecret(
   input: FileInput,
   [path, sealed]: readonly [Path, Sealed],
   scene: ChangeScene,
-): Fault | undefined {
+): ServiceFault | undefined {
   const { mode } = reader
   const who = whoIs(reader, scene)
   const isStored = scene.after !== scene.before
-  // Nothing can be sealed for a service before it has joined, and none of its units runs yet.
+  // Nothing can be sealed for a service before it has joined, and none of its replicas runs yet.
   if (isStored && reader.person !== null && !scene.before.person(reader.person)) return undefined
   const closed = whyClosed(reader, path, sealed, scene.after, isStored)
   if (mode?.kind === 'library') {
@@ -37,12 +37,12 @@ export function checkSecret(
   return { ...binaryCause(path), who, certainty: mode === undefined ? 'if-environment' : 'certain' }
 }
 
-/** A secret names its services, so it reaches even one that has no scope and of which no unit is known. */
+/** A secret names its services, so it reaches even one that has no scope and of which no replica is known. */
 export function checkUnplacedSecret(
   [path, sealed]: readonly [Path, Sealed],
   readers: readonly KnownReader[],
   scene: ChangeScene,
-): readonly Fault[] {
+): readonly ServiceFault[] {
   if (!isSealedBinary(sealed.ciphertext)) return []
   return (readSealedFor(sealed) ?? [])
     .filter(({ service }) => scene.after.services.get(service)?.status === 'described')
@@ -55,7 +55,7 @@ export function checkUnplacedSecret(
     .map(({ service }) => ({ ...binaryCause(path), who: service, certainty: 'if-environment' }))
 }
 
-const binaryCause = (path: Path): Cause => ({
+const binaryCause = (path: Path): FaultCause => ({
   path,
   why: `The secret at ${path} is binary, and only text fits there.`,
   advice:
@@ -68,7 +68,7 @@ function whyClosed(
   sealed: Sealed,
   { services }: ReaderRights,
   isStored = false,
-): Cause | undefined {
+): FaultCause | undefined {
   if (mode?.hasIdentity === false) {
     const advice =
       'First start them with the identity file of the service, or use a path that they do not read.'

@@ -16,17 +16,17 @@ import type { ChangeScene, Writes } from '../../../../domain/queries/index.js'
 import { checkParts } from './check-parts.js'
 import { findLockOut, findStrandedSecrets, findUnverifiable, isRetired } from './check-rights.js'
 import { checkUnplacedSecret } from './check-secrets.js'
-import type { Fault } from './faults.js'
+import type { ServiceFault } from './faults.js'
 import type { KnownReader } from './known-readers.js'
 import { findLaterValues } from './later-values.js'
 import { warnOfLaxerPrefixes } from './laxer-prefixes.js'
 import { untrustedShare } from './limits.js'
 import { StoredValues } from './stored-values.js'
 import { choiceName } from '../../../../domain/risk/index.js'
-import { InputCheck, takesAll, type CheckOptions, type Round } from './check-input.js'
+import { InputCheck, takesAll, type CheckOptions, type AnalysisRound } from './check-input.js'
 
 export interface Checked {
-  readonly faults: readonly Fault[]
+  readonly faults: readonly ServiceFault[]
   readonly warnings: readonly string[]
   /** True if the limits left something unchecked. */
   readonly isPartial: boolean
@@ -36,7 +36,7 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
   const { scene, timeSlices, readers, isTrusted } = options
   if (scene.rollback === 'granted') return checkRollback(options)
   const isOfDocuments = scene.after !== scene.before
-  const faults: Fault[] = []
+  const faults: ServiceFault[] = []
   if (isTrusted && scene.hasRestrictions)
     pushAll(faults, await timeSlices.run(findUnverifiable(scene)))
   if (isTrusted) pushAll(faults, await timeSlices.run(checkParts(scene)))
@@ -88,7 +88,7 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
   if (scene.choices !== undefined) {
     for (const ops of scene.choices.tried) {
       const writes: Writes = new Map(ops.map(({ path, value }) => [path, { kind: 'value', value }]))
-      const round: Round = { writes, isInPlan: false, views: new Map() }
+      const round: AnalysisRound = { writes, isInPlan: false, views: new Map() }
       const of = `${choiceName(ops)} of the standing approval ${scene.choices.name}`
       for (const [reader, inputs] of reached) {
         if (timeSlices.isSpent()) await timeSlices.next()
@@ -106,7 +106,7 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
     const isCut = check.isSpent || scene.choices.untried.length > 0
     return { faults, warnings, isPartial: isCut || stored.isPartial || check.isPartial }
   }
-  const rounds: Round[] = [{ writes: scene.writes, isInPlan: false, views: new Map() }]
+  const rounds: AnalysisRound[] = [{ writes: scene.writes, isInPlan: false, views: new Map() }]
   if (scene.planned.size > 0 && !isOfDocuments) {
     rounds.push({
       writes: new Map([...scene.writes, ...scene.planned]),
@@ -134,10 +134,10 @@ async function checkRollback(options: CheckOptions): Promise<Checked> {
   const { scene, timeSlices, readers, isTrusted } = options
   const stored = new StoredValues(scene, 1)
   const check = new InputCheck(options, await timeSlices.run(paced(() => scene.filters())), stored)
-  const round: Round = { writes: scene.writes, isInPlan: false, views: new Map() }
+  const round: AnalysisRound = { writes: scene.writes, isInPlan: false, views: new Map() }
   const paths = [...scene.writes.keys()]
   const isWritten = (place: string): boolean => paths.some((path) => isAtOrBelow(path, place))
-  const faults: Fault[] = []
+  const faults: ServiceFault[] = []
   for (const reader of isTrusted ? readers : []) {
     if (timeSlices.isSpent()) await timeSlices.next()
     for (const input of inputsOf(reader, scene)) {
@@ -148,7 +148,7 @@ async function checkRollback(options: CheckOptions): Promise<Checked> {
   return { faults, warnings: [], isPartial: stored.isPartial || check.isPartial }
 }
 
-/** A service with a scope is tried as an environment until a unit says how it reads. */
+/** A service with a scope is tried as an environment until a replica says how it reads. */
 function inputsOf(
   { mode, reads, person, gained }: KnownReader,
   { after }: ChangeScene,

@@ -15,9 +15,9 @@ import {
   type Clash,
 } from '../../../../domain/formats/settings/several-prefixes.js'
 import type { Json } from '../../../../core/signing/index.js'
-import type { Cause } from './faults.js'
+import type { FaultCause } from './faults.js'
 
-export type Values = ReadonlyMap<Path, Json>
+export type ClashingValues = ReadonlyMap<Path, Json>
 
 /** One path of a choice. */
 export interface Switch {
@@ -31,9 +31,9 @@ export interface Switch {
 export interface ChangedValues {
   readonly input: FileInput
   /** The values that the change leaves alone, those that it replaces or deletes, and those that it writes. */
-  readonly kept: Values
-  readonly replaced: Values
-  readonly written: Values
+  readonly kept: ClashingValues
+  readonly replaced: ClashingValues
+  readonly written: ClashingValues
   /** The paths whose values are not compared, because they are sealed or restricted. */
   readonly secret: ReadonlySet<Path>
   /** What standing approvals may write there later. Empty for an input with one place. */
@@ -58,7 +58,7 @@ const copiesNamedMax = 8
 /** Also returns the paths without which the values before and after the change have no clash. */
 export function* checkClashes(
   change: ChangedValues,
-): Steps<{ readonly causes: readonly Cause[]; readonly clashing: ReadonlySet<Path> }> {
+): Steps<{ readonly causes: readonly FaultCause[]; readonly clashing: ReadonlySet<Path> }> {
   const { kept, replaced, written, isOfDocuments, weight } = change
   const before = pairsIn(change, new Map([...kept, ...replaced]))
   yield weight
@@ -89,7 +89,7 @@ const nameIn = (input: FileInput, path: Path): string =>
 const haveOneName = (input: FileInput, [a, b]: Pair['paths']): boolean =>
   nameIn(input, a) === nameIn(input, b)
 
-function pairsIn({ input, secret }: ChangedValues, values: Values): readonly Pair[] {
+function pairsIn({ input, secret }: ChangedValues, values: ClashingValues): readonly Pair[] {
   const places = placesOf(input)
   const rankOf = (path: Path): number => places.findIndex((place) => isAtOrBelow(path, place))
   return Array.from(
@@ -106,7 +106,7 @@ function pairsIn({ input, secret }: ChangedValues, values: Values): readonly Pai
 
 const movingAdvice = 'To share a value, set it and delete its copies in one change.'
 
-function clashCause(change: ChangedValues, pair: Pair): Cause {
+function clashCause(change: ChangedValues, pair: Pair): FaultCause {
   const path = pair.paths.find((one) => change.written.has(one))
   const advice = adviceOn(change, pair)
   if (pair.kind === 'clash') return { path, why: clashText(pair), certainty: 'certain', advice }
@@ -128,14 +128,14 @@ function adviceOn(
     : `Use another name. ${movingAdvice}`
 }
 
-const copyCause = ({ written }: ChangedValues, { paths }: Pair): Cause => ({
+const copyCause = ({ written }: ChangedValues, { paths }: Pair): FaultCause => ({
   path: paths.find((one) => written.has(one)),
   certainty: 'name',
   why: `${paths.join(' and ')} would be copies, so it would hold back a later change of either.`,
   advice: movingAdvice,
 })
 
-function warnOfCopies(copies: readonly Pair[]): readonly Cause[] {
+function warnOfCopies(copies: readonly Pair[]): readonly FaultCause[] {
   if (copies.length === 0) return []
   const own = firstFew(copies, copiesNamedMax, ({ paths }) => paths[0])
   const why = `It has its own copy at ${own}, and would hold back a later change of the shared value.`
@@ -151,7 +151,7 @@ function warnOfCopies(copies: readonly Pair[]): readonly Cause[] {
 function findTakeover(
   { input, kept, written }: ChangedValues,
   { kind, paths }: Pair,
-): Cause | undefined {
+): FaultCause | undefined {
   const path = paths.find((one) => !kept.has(one) && !written.has(one))
   const heir = paths.find((one) => kept.has(one))
   if (kind === 'copy' || path === undefined || heir === undefined) return undefined
@@ -172,21 +172,23 @@ function findTakeover(
 }
 
 /** A diff shows a move as a deletion and a new path, where another value is easily missed. */
-function findAlteredMoves(change: ChangedValues): readonly Cause[] {
+function findAlteredMoves(change: ChangedValues): readonly FaultCause[] {
   const { input, replaced, written } = change
-  return pairsIn(change, new Map([...replaced, ...written])).flatMap(({ kind, paths }): Cause[] => {
-    const from = paths.find((one) => !written.has(one))
-    const to = paths.find((one) => !replaced.has(one))
-    if (kind !== 'clash' || from === undefined || to === undefined || !haveOneName(input, paths))
-      return []
-    const why = `Its value of ${nameIn(input, to)} changes as it moves to ${to}.`
-    const advice = `To keep the present value, propose this with --set ${to}=VALUE`
-    return [{ path: to, certainty: 'name-note', why, advice }]
-  })
+  return pairsIn(change, new Map([...replaced, ...written])).flatMap(
+    ({ kind, paths }): FaultCause[] => {
+      const from = paths.find((one) => !written.has(one))
+      const to = paths.find((one) => !replaced.has(one))
+      if (kind !== 'clash' || from === undefined || to === undefined || !haveOneName(input, paths))
+        return []
+      const why = `Its value of ${nameIn(input, to)} changes as it moves to ${to}.`
+      const advice = `To keep the present value, propose this with --set ${to}=VALUE`
+      return [{ path: to, certainty: 'name-note', why, advice }]
+    },
+  )
 }
 
 /** Nobody reviews the use of a switch, and it is needed in a hurry, so its clash must show now. */
-function* findBrokenSwitches(change: ChangedValues): Steps<readonly Cause[]> {
+function* findBrokenSwitches(change: ChangedValues): Steps<readonly FaultCause[]> {
   const { kept, replaced, written, switches, isOfDocuments, weight } = change
   if (switches.length === 0) return []
   const byPath = groupedBy(switches, ({ path }) => path)
@@ -207,7 +209,7 @@ function* findBrokenSwitches(change: ChangedValues): Steps<readonly Cause[]> {
           ]),
         ).every(isCopy),
     )
-  const causes = new Map<string, Cause>()
+  const causes = new Map<string, FaultCause>()
   for (const {
     paths: [a, b],
   } of pairs) {

@@ -21,9 +21,9 @@ import {
 import type { ChangeScene, ReadFilter } from '../../../../domain/queries/index.js'
 import type { Json } from '../../../../core/signing/index.js'
 import type { EntryContent } from '../../../../core/state-machine/index.js'
-import { checkClashes, type ChangedValues, type Switch, type Values } from './clashes.js'
-import type { Cause } from './faults.js'
-import { flatWeightOf, type Contents } from './stored-values.js'
+import { checkClashes, type ChangedValues, type Switch, type ClashingValues } from './clashes.js'
+import type { FaultCause } from './faults.js'
+import { flatWeightOf, type StoredContents } from './stored-values.js'
 
 interface Demand {
   /** `as` may also be `environment`. */
@@ -32,18 +32,18 @@ interface Demand {
 }
 
 /** Plain data, because it may go to another thread. */
-export type DryRun = Demand & ChangedValues
+export type ServiceDryRun = Demand & ChangedValues
 
 /** Returns the whole dry run, and a smaller one with only the written values. */
 export function* prepareDryRuns(
   demand: Demand,
-  { before, after }: { readonly before: Contents; readonly after: Contents },
+  { before, after }: { readonly before: StoredContents; readonly after: StoredContents },
   filter: ReadFilter,
   {
     scene,
     isComparable,
   }: { readonly scene: ChangeScene; readonly isComparable: (path: Path) => boolean },
-): Steps<readonly DryRun[]> {
+): Steps<readonly ServiceDryRun[]> {
   const parts = {
     kept: new Map<Path, Json>(),
     replaced: new Map<Path, Json>(),
@@ -108,17 +108,17 @@ function standInFor(path: Path, content: EntryContent, { from }: FileInput): Jso
 const oldFaultsMax = 8
 const causesMax = 3
 
-export function* performDryRun(dryRun: DryRun): Steps<readonly Cause[]> {
+export function* performDryRun(dryRun: ServiceDryRun): Steps<readonly FaultCause[]> {
   if (dryRun.input.shared === undefined) return yield* findNewFaults(dryRun)
   const { causes, clashing } = yield* checkClashes(dryRun)
-  const rest = (values: Values): Values =>
+  const rest = (values: ClashingValues): ClashingValues =>
     new Map([...values].filter(([path]) => !clashing.has(path)))
   const { kept, replaced, written } = dryRun
   const others = { ...dryRun, kept: rest(kept), replaced: rest(replaced), written: rest(written) }
   return [...causes, ...(yield* findNewFaults(others))]
 }
 
-function* findNewFaults(dryRun: DryRun): Steps<readonly Cause[]> {
+function* findNewFaults(dryRun: ServiceDryRun): Steps<readonly FaultCause[]> {
   const { kept, replaced, written, weight } = dryRun
   if (findFault(dryRun, new Map([...kept, ...written])) === undefined) return []
 
@@ -134,7 +134,7 @@ function* findNewFaults(dryRun: DryRun): Steps<readonly Cause[]> {
   }
 
   const values = new Map([...[...kept].filter(([path]) => sound.has(path)), ...written])
-  const causes: Cause[] = []
+  const causes: FaultCause[] = []
   while (causes.length < causesMax) {
     yield weight
     const fault = findFault(dryRun, values)
@@ -160,8 +160,8 @@ const usualAdvice = 'Change it, or move it to a path that the service does not r
 
 function findFault(
   { input, allowed }: Demand,
-  values: Values,
-): (Cause & { readonly paths: readonly string[] }) | undefined {
+  values: ClashingValues,
+): (FaultCause & { readonly paths: readonly string[] }) | undefined {
   const { from, shared, as: form, omitsFlags = false } = input
   const value = values.get(from)
   if (value === undefined && !from.endsWith('/')) return undefined
@@ -191,7 +191,7 @@ function findFault(
 }
 
 /** A dry run may lack some parts. Those that are really missing are found in check-parts.ts. */
-const withStandIns = (values: Values): Values =>
+const withStandIns = (values: ClashingValues): ClashingValues =>
   new Map(
     Array.from(values, ([list, value]) => {
       const isWhole = gapsIn(list, value).every((gap) => gap.isInPlace && values.has(gap.path))

@@ -1,4 +1,4 @@
-/** Adds what the records of services say about their next start to what their units have reported. */
+/** Adds what the records of services say about their next start to what their replicas have reported. */
 import { isWithin, type ServiceRecord } from '../../../../core/approval/index.js'
 import { groupedBy } from '../../../../base/grouped-by.js'
 import type { ChangeScene } from '../../../../domain/queries/index.js'
@@ -40,7 +40,7 @@ export function gainedPrefixes(
 const isReadBy = ({ reads }: KnownReader, prefix: string): boolean =>
   reads.some((at) => overlap(at, prefix))
 
-/** Returns a reader of the default prefixes, unless units have told how they read all of them. */
+/** Returns a reader of the default prefixes, unless replicas have told how they read all of them. */
 function readersOfDefaults(
   old: ServiceRecord | undefined,
   next: ServiceRecord,

@@ -7,7 +7,7 @@ import type { KnownReader } from './known-readers.js'
 
 /**
  * `likely`: the service loses something that it may need. `if-environment`: nobody knows how it reads.
- * `if-running`: the change waits to be activated, and its units are meant to stop before.
+ * `if-running`: the change waits to be activated, and its replicas are meant to stop before.
  * `name`: it starts, but two of its prefixes have one name. `name-note`: the same, as a usual step of sharing a value.
  * `name-choice`: they would have one name once somebody uses a standing approval.
  */
@@ -20,11 +20,11 @@ export interface Takeover {
   readonly heir: Path
   /** `unrelated`: their names are spelled differently, so they were never copies. */
   readonly values: 'comparable' | 'secret' | 'unrelated'
-  /** What to say if units have held the heir back. */
+  /** What to say if replicas have held the heir back. */
   readonly why: string
 }
 
-export interface Cause {
+export interface FaultCause {
   readonly path?: Path | undefined
   /** A sentence that quotes no value. */
   readonly why: string
@@ -35,7 +35,7 @@ export interface Cause {
   readonly takeover?: Takeover
 }
 
-export interface Fault extends Cause {
+export interface ServiceFault extends FaultCause {
   readonly who: string
   readonly certainty: Certainty
   readonly isInPlan?: boolean
@@ -47,7 +47,7 @@ export interface Fault extends Cause {
   readonly isUnused?: true
 }
 
-export const restrictedCause: Cause = {
+export const restrictedCause: FaultCause = {
   why: 'The reason is at a restricted path.',
   advice: 'Ask somebody who may read all of its values.',
 }
@@ -69,8 +69,8 @@ const findingsMax = 8
 const adviceLengthMax = 4000
 
 /** Returns one finding for each cause, the high ones first. */
-export function findingsOf(faults: readonly Fault[]): readonly Finding[] {
-  const causes = new Map<string, { readonly fault: Fault; readonly names: Set<string> }>()
+export function findingsOf(faults: readonly ServiceFault[]): readonly Finding[] {
+  const causes = new Map<string, { readonly fault: ServiceFault; readonly names: Set<string> }>()
   const unknown = new Set<string>()
   for (const fault of faults) {
     // A nested file has many names that are no variables, and its service probably does not run under exec.
@@ -90,7 +90,7 @@ export function findingsOf(faults: readonly Fault[]): readonly Finding[] {
 }
 
 function findingOf(
-  { certainty, isInPlan, when, of, isUnused, path, why, advice }: Fault,
+  { certainty, isInPlan, when, of, isUnused, path, why, advice }: ServiceFault,
   who: string,
 ): Finding {
   const subject = isInPlan === true ? "this change's rollback plan" : (of ?? 'this')

@@ -1,4 +1,4 @@
-/** Remembers how the units of each service read, also while none of them runs. */
+/** Remembers how the replicas of each service read, also while none of them runs. */
 import {
   isAtOrBelow,
   type Hex32,
@@ -16,7 +16,7 @@ import {
   readModesPerSignerMax,
 } from './limits.js'
 
-/** The units that read the same paths in the same way. */
+/** The replicas that read the same paths in the same way. */
 export interface KnownReader {
   /** Null for a reader that has shown no key. */
   readonly person: Id | null
@@ -38,18 +38,18 @@ interface Heard extends KnownReader {
   readonly signer: Id
   /** Tells it from every other one that this node has heard. */
   readonly serial: number
-  /** When its last unit left, or will count as silent. */
+  /** When its last replica left, or will count as silent. */
   untilMs: Ms
-  /** The same for the units that reported last, so that one which leaves does not speak for the rest. */
+  /** The same for the replicas that reported last, so that one which leaves does not speak for the rest. */
   readonly units: Map<string, Ms>
 }
 
 /** A service may run both `exec` and an agent, so a way of another kind replaces one only after this long. */
 const otherKindMs = 15 * 60 * 1000
-/** A relay repeats each of its units well within this time. */
+/** A relay repeats each of its replicas well within this time. */
 const relayedMs = 30_000
 const sweepEveryMs = 60_000
-const unitsKeptMax = 16
+const replicasKeptMax = 16
 
 export const overlap = (a: string, b: string): boolean => isAtOrBelow(a, b) || isAtOrBelow(b, a)
 
@@ -76,7 +76,7 @@ export class KnownReaders {
     for (const one of report.units) {
       const { unit, person: named = signer, reads, presence, problem } = one
       if (presence === 'unreporting' || problem?.kind === 'silent') continue
-      // A relay reports the units that have shown it no token under its own name.
+      // A relay reports the replicas that have shown it no token under its own name.
       const person = relays !== undefined && named === signer ? null : named
       const mode = detailsOf(one).readMode
       const service = `${signer} ${named}`
@@ -84,7 +84,7 @@ export class KnownReaders {
       const known = this.#services.get(service)?.get(key)
       const lastsMs = keyId === undefined ? relayedMs : silenceMsOf(everyMs)
       const untilMs = presence === 'left' ? now : now + lastsMs
-      if (known !== undefined) noteUnit(known, unit, untilMs, presence === 'left')
+      if (known !== undefined) noteReplica(known, unit, untilMs, presence === 'left')
       else if (this.#hasRoom(service, signer)) {
         const heard = {
           person,
@@ -137,13 +137,13 @@ export class KnownReaders {
   }
 }
 
-function noteUnit(heard: Heard, unit: string, untilMs: Ms, hasLeft: boolean): void {
+function noteReplica(heard: Heard, replica: string, untilMs: Ms, hasLeft: boolean): void {
   const { units } = heard
-  units.delete(unit)
-  if (!hasLeft) units.set(unit, untilMs)
+  units.delete(replica)
+  if (!hasLeft) units.set(replica, untilMs)
   const [oldest = ''] = units.keys()
-  if (units.size > unitsKeptMax) units.delete(oldest)
-  // A relay goes on repeating a unit that has left.
+  if (units.size > replicasKeptMax) units.delete(oldest)
+  // A relay goes on repeating a replica that has left.
   heard.untilMs = Math.max(Math.min(heard.untilMs, untilMs), maxOf(units.values()))
 }
 

@@ -11,7 +11,7 @@ import { firstFew } from '../../../../base/wording.js'
 import { afterEndText, type ChangeScene, type Writes } from '../../../../domain/queries/index.js'
 import type { EntryContent } from '../../../../core/state-machine/index.js'
 
-export interface LaterValues {
+export interface LaterStoredValues {
   readonly when: string
   /** What this end and all before it write. */
   readonly ended: Writes
@@ -24,7 +24,7 @@ const namesMax = 3
 export function* findLaterValues(
   scene: ChangeScene,
   reads: readonly string[],
-): Steps<readonly LaterValues[]> {
+): Steps<readonly LaterStoredValues[]> {
   if (reads.length === 0) return []
   const { shown } = yield* paced(() => scene.filters())
   const ends = yield* scene.pendingEnds(
@@ -35,7 +35,7 @@ export function* findLaterValues(
       shown.sees(path),
   )
   const ended = new Map<Path, EntryContent | undefined>()
-  const later: LaterValues[] = []
+  const later: LaterStoredValues[] = []
   for (const end of ends) {
     for (const { path, revision } of end.returns) {
       ended.set(path, yield* paced(() => scene.contentAt(path, revision)))

@@ -12,9 +12,9 @@ import { firstFew } from '../../../../base/wording.js'
 import type { ChangeScene, ReadFilter, Writes } from '../../../../domain/queries/index.js'
 import { canonicalText } from '../../../../core/signing/index.js'
 import type { EntryContent } from '../../../../core/state-machine/index.js'
-import { whoIs, type Cause, type Fault } from './faults.js'
+import { whoIs, type FaultCause, type ServiceFault } from './faults.js'
 import type { KnownReader } from './known-readers.js'
-import type { Contents } from './stored-values.js'
+import type { StoredContents } from './stored-values.js'
 
 /** Bounds the work for a change that writes one name into many folders. */
 const foldersMax = 8
@@ -41,8 +41,8 @@ export class MovedValues {
   *lostBy(
     reader: KnownReader,
     input: FileInput,
-    { lost, after }: { readonly lost: readonly Path[]; readonly after: Contents },
-  ): Steps<readonly Fault[]> {
+    { lost, after }: { readonly lost: readonly Path[]; readonly after: StoredContents },
+  ): Steps<readonly ServiceFault[]> {
     if (!input.from.endsWith('/')) return []
     const created = (this.#created ??= yield* this.#findCreated())
     const places = placesOf(input)
@@ -68,7 +68,7 @@ export class MovedValues {
       known.names.push(name)
       moved.set(to, known)
     }
-    return Array.from(moved, ([to, { path, names }]): Fault => {
+    return Array.from(moved, ([to, { path, names }]): ServiceFault => {
       const { why, advice } = whyUnread(reader, to, this.#scene)
       const who = whoIs(reader, this.#scene)
       return {
@@ -107,7 +107,7 @@ function mayBeSame(old: EntryContent | undefined, next: EntryContent | undefined
 }
 
 /** Services with the same reason share a finding, so the advice names none of them. */
-function whyUnread({ person, mode }: KnownReader, to: string, { after }: ChangeScene): Cause {
+function whyUnread({ person, mode }: KnownReader, to: string, { after }: ChangeScene): FaultCause {
   const { status, prefixes, defaultPrefixes = [] } = after.services.get(person ?? '') ?? {}
   const isExec = mode === undefined || mode.kind === 'environment'
   if (status === 'active' && !isWithin(isExec ? defaultPrefixes : prefixes, to)) {
@@ -118,7 +118,7 @@ function whyUnread({ person, mode }: KnownReader, to: string, { after }: ChangeS
   }
   if (isExec) {
     return {
-      // A risk report keeps this sentence after the units have restarted.
+      // A risk report keeps this sentence after the replicas have restarted.
       why: `some of its replicas ran without ${to} when this was checked`,
       advice: `First restart exec on all of them. If its command names prefixes, add ${to} there. \`countersign services\` shows which still need it.`,
     }

@@ -6,15 +6,15 @@ import { firstFew } from '../../../../base/wording.js'
 import type { ChangeScene } from '../../../../domain/queries/index.js'
 import { canonicalText } from '../../../../core/signing/index.js'
 import type { EntryContent } from '../../../../core/state-machine/index.js'
-import type { Cause, Takeover } from './faults.js'
-import type { Contents } from './stored-values.js'
+import type { FaultCause, Takeover } from './faults.js'
+import type { StoredContents } from './stored-values.js'
 
-/** Deleting the value that units hold back only ends a clash. Deleting the other one replaces what runs. */
+/** Deleting the value that replicas hold back only ends a clash. Deleting the other one replaces what runs. */
 export function* rateTakeovers(
   scene: ChangeScene,
-  causes: readonly Cause[],
-): Steps<readonly Cause[]> {
-  const rated: Cause[] = []
+  causes: readonly FaultCause[],
+): Steps<readonly FaultCause[]> {
+  const rated: FaultCause[] = []
   for (const { takeover, ...cause } of causes) {
     const isHigh = takeover !== undefined && (yield* paced(() => isHeirHeldBack(scene, takeover)))
     rated.push(isHigh ? { ...cause, certainty: 'name', why: takeover.why } : cause)
@@ -26,7 +26,7 @@ export function* rateTakeovers(
 const textOf = (content: EntryContent | undefined): string | undefined =>
   content === undefined || content.kind === 'sealed' ? undefined : canonicalText(content.value)
 
-/** Like a unit (replica/decision/hold-back/search.ts), it leaves out the newest writes until one path is unset or both are copies. */
+/** Like a replica (replica/decision/hold-back/search.ts), it leaves out the newest writes until one path is unset or both are copies. */
 function isHeirHeldBack(scene: ChangeScene, { path, heir, values }: Takeover): boolean {
   const [deleted, kept] = [[...scene.lastingWrites(path)], [...scene.lastingWrites(heir)]]
   const latest = textOf(kept[0]?.content)
@@ -47,9 +47,9 @@ function isHeirHeldBack(scene: ChangeScene, { path, heir, values }: Takeover): b
 export function* findLastCopies(
   scene: ChangeScene,
   places: readonly string[],
-  { lost, after }: { readonly lost: readonly Path[]; readonly after: Contents },
+  { lost, after }: { readonly lost: readonly Path[]; readonly after: StoredContents },
   sees: (path: Path) => boolean,
-): Steps<readonly Cause[]> {
+): Steps<readonly FaultCause[]> {
   const [known, hidden] = [new Set<string>(), new Set<string>()]
   for (const path of lost.filter(sees)) {
     yield 0
@@ -67,7 +67,7 @@ export function* findLastCopies(
     names: ReadonlySet<string>,
     certainty: 'likely' | 'name-note',
     reason: string,
-  ): readonly Cause[] => {
+  ): readonly FaultCause[] => {
     const why = `It would lose ${firstFew([...names], 3)}${reason}.`
     const advice = 'First roll back the change that deleted that copy, or set the copy again.'
     return names.size === 0 ? [] : [{ certainty, why, advice }]

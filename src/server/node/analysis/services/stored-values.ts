@@ -6,7 +6,7 @@ import type { Json } from '../../../../core/signing/index.js'
 import type { EntryContent } from '../../../../core/state-machine/index.js'
 import { reviewedValuesMax, weightMax } from './limits.js'
 
-export type Contents = ReadonlyMap<Path, EntryContent>
+export type StoredContents = ReadonlyMap<Path, EntryContent>
 
 /** A flat format repeats the names above each leaf, so a small value can make a large file. */
 export function flatWeightOf(value: Json, nameLength: number): number {
@@ -21,7 +21,7 @@ export class StoredValues {
   /** True once something was left out. */
   isPartial = false
   readonly #scene: ChangeScene
-  readonly #read = new Map<string, Contents | undefined>()
+  readonly #read = new Map<string, StoredContents | undefined>()
   #valuesLeft: number
   #weightLeft: number
 
@@ -33,14 +33,14 @@ export class StoredValues {
   }
 
   /** Returns the values of a path or prefix with the layouts above it, or undefined if they are too many. */
-  *at(from: string): Steps<Contents | undefined> {
+  *at(from: string): Steps<StoredContents | undefined> {
     if (!this.#read.has(from)) this.#read.set(from, yield* this.#load(from))
     const contents = this.#read.get(from)
     this.isPartial ||= contents === undefined
     return contents
   }
 
-  *#load(from: string): Steps<Contents | undefined> {
+  *#load(from: string): Steps<StoredContents | undefined> {
     const paths = from.endsWith('/')
       ? yield* this.#scene.pathsUnder(from, this.#valuesLeft)
       : [from]

@@ -17,18 +17,18 @@ import {
   type DecisionView,
 } from '../../../../domain/queries/index.js'
 import type { CheckState } from '../../../../core/state-machine/index.js'
-import { detachedIn, type Subject } from '../change-facts.js'
+import { detachedIn, type NotificationSubject } from '../change-facts.js'
 import { checkPatienceMs, expiryNoticeMsMax } from '../limits.js'
 import {
-  changeNotice,
-  type Notice,
-  type NoticeScan,
-  type NoticeType,
-  type Word,
+  changeNotification,
+  type Notification,
+  type NotificationScan,
+  type NotificationType,
+  type NotificationWord,
 } from '../notice.js'
 import { say } from '../phrase.js'
 
-/** Endings that no person decided. A withdrawal needs no notice. */
+/** Endings that no person decided. A withdrawal needs no notification. */
 const endings: Readonly<Partial<Record<ChangeState, string>>> = {
   EXPIRED: 'has expired. Propose it again if it is still needed.',
   STALE: 'cannot take effect, because somebody changed one of its values first. Propose it again.',
@@ -36,17 +36,17 @@ const endings: Readonly<Partial<Record<ChangeState, string>>> = {
 }
 
 interface Step {
-  readonly type: NoticeType
+  readonly type: NotificationType
   /** Undefined if the step has not happened. */
   readonly at: number | undefined
-  readonly word: Word
+  readonly word: NotificationWord
   /** Tells two steps of one type apart. */
   readonly variant?: string
 }
 
 type Times = Milestones & { readonly nowMs: number }
 
-export function ofChange(scan: NoticeScan, change: ChangeSummary): readonly Notice[] {
+export function ofChange(scan: NotificationScan, change: ChangeSummary): readonly Notification[] {
   const { changeId, revision, openedIndex: index } = change
   const times = { ...scan.reads.milestones(changeId), nowMs: scan.nowMs }
   const steps = [
@@ -61,12 +61,16 @@ export function ofChange(scan: NoticeScan, change: ChangeSummary): readonly Noti
   return steps.flatMap(({ type, at, word, variant = '' }) =>
     at === undefined
       ? []
-      : changeNotice(scan, { type, at, key: key + variant, index, changeId }, withOrigin(word)),
+      : changeNotification(
+          scan,
+          { type, at, key: key + variant, index, changeId },
+          withOrigin(word),
+        ),
   )
 }
 
 /** Adds the fields that say whose change it is and what it writes. */
-export function withOrigin(word: Word): Word {
+export function withOrigin(word: NotificationWord): NotificationWord {
   return (name, subject) => {
     const { revision, author, sponsor = null, standing } = subject.view
     const use = standing !== undefined && {
@@ -79,7 +83,7 @@ export function withOrigin(word: Word): Word {
 }
 
 function outcomesOf(
-  scan: NoticeScan,
+  scan: NotificationScan,
   { changeId, state, activatedIndex = 0 }: ChangeSummary,
   { approvedAt, activatedAt, closedAt }: Times,
 ): readonly Step[] {
@@ -122,7 +126,7 @@ function outcomesOf(
           sentence: say`${name} was rejected by ${rejectedBy.join(', ')}. Run "countersign show ${shortId(changeId)}" to see the reason.`,
           data: { rejectedBy },
           to: authors,
-          quote: textOf(view.decisions.findLast(({ decision }) => decision === 'reject')),
+          quote: detachedText(view.decisions.findLast(({ decision }) => decision === 'reject')),
         }
       },
     },
@@ -139,7 +143,7 @@ function outcomesOf(
 }
 
 /** The choices of a standing approval are public, so its name would tell what a restricted change wrote. */
-function useText({ view: { author, standing }, facts }: Subject): string {
+function useText({ view: { author, standing }, facts }: NotificationSubject): string {
   if (standing === undefined) return ''
   return ` ${author} used ${facts.isRestricted ? 'a standing approval' : `the standing approval ${standing}`}.`
 }
@@ -236,7 +240,7 @@ function ratificationStepsOf(
 ): readonly Step[] {
   if (review?.state !== 'open' || activatedAt === undefined || closedAt !== undefined) return []
   const { until } = review
-  const data = (subject: Subject): Record<string, Json> => ({
+  const data = (subject: NotificationSubject): Record<string, Json> => ({
     until: timeOf(until),
     people: neededPeople(subject),
   })
@@ -271,8 +275,8 @@ function ratificationStepsOf(
   ]
 }
 
-/** The notice of a restricted change must not tell that it is a deployment. */
-function lapseText({ view, facts }: Subject): string {
+/** The notification of a restricted change must not tell that it is a deployment. */
+function lapseText({ view, facts }: NotificationSubject): string {
   const written = facts.isRestricted ? [] : (view.activation?.written ?? [])
   const texts = lapseTexts(
     written.map(({ path, previousModRevision: modRevision }) => ({ path, modRevision })),
@@ -281,7 +285,10 @@ function lapseText({ view, facts }: Subject): string {
 }
 
 /** An emergency that copies a change makes that one stale, and its authors must not be told to propose it again. */
-function overtakenText({ reads }: NoticeScan, { view, facts }: Subject): string | undefined {
+function overtakenText(
+  { reads }: NotificationScan,
+  { view, facts }: NotificationSubject,
+): string | undefined {
   const {
     state,
     closed,
@@ -305,11 +312,11 @@ function timeOf(ms = 0): string {
   return new Date(ms).toISOString()
 }
 
-export function neededPeople({ facts }: Subject): readonly Id[] {
+export function neededPeople({ facts }: NotificationSubject): readonly Id[] {
   return facts.needed?.people ?? []
 }
 
-export function candidatesOf(subject: Subject): string[] {
+export function candidatesOf(subject: NotificationSubject): string[] {
   const { explanation, standing, state } = subject.view
   // The one approval that a form needs is tied to no group.
   if (standing !== undefined && state === 'OPEN') return [...neededPeople(subject)].sort()
@@ -317,7 +324,9 @@ export function candidatesOf(subject: Subject): string[] {
 }
 
 /** Returns the text of a comment or a decision. */
-export function textOf(message: Parameters<typeof detachedIn>[0] | undefined): string | undefined {
+export function detachedText(
+  message: Parameters<typeof detachedIn>[0] | undefined,
+): string | undefined {
   const text = message === undefined ? null : detachedIn(message)
   return typeof text === 'string' ? text : undefined
 }

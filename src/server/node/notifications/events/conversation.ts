@@ -3,10 +3,15 @@ import { isOpen, type Id } from '../../../../core/approval/index.js'
 import { shortId } from '../../../../base/short-id.js'
 import type { ChangeSummary, ChangeView } from '../../../../domain/queries/index.js'
 import type { ConfigReads } from '../../ports/index.js'
-import { approvalPatienceMs, commentNoticesOfChangeMax, commentWindowMs } from '../limits.js'
-import { changeNotice, type Notice, type NoticeScan, type Word } from '../notice.js'
+import { approvalPatienceMs, commentNotificationsOfChangeMax, commentWindowMs } from '../limits.js'
+import {
+  changeNotification,
+  type Notification,
+  type NotificationScan,
+  type NotificationWord,
+} from '../notice.js'
 import { quotedTitle, say, unquoted } from '../phrase.js'
-import { candidatesOf, neededPeople, textOf, withOrigin } from './changes.js'
+import { candidatesOf, neededPeople, detachedText, withOrigin } from './changes.js'
 
 interface Remark {
   readonly person: Id
@@ -14,7 +19,7 @@ interface Remark {
   readonly at: number
 }
 
-/** The remarks that get a notice, without their texts. */
+/** The remarks that get a notification, without their texts. */
 interface Conversation {
   /** The time of the latest revision. */
   readonly revisedAt: number
@@ -54,7 +59,7 @@ function conversationIn(view: ChangeView): Conversation {
   return {
     revisedAt: view.revisions.at(-1)?.at ?? view.openedAt,
     objections: firstOfEach(rejections, 1, ({ revision }) => revision),
-    comments: firstOfEach(view.comments ?? [], commentNoticesOfChangeMax, ({ at }) =>
+    comments: firstOfEach(view.comments ?? [], commentNotificationsOfChangeMax, ({ at }) =>
       Math.floor(at / commentWindowMs),
     ),
   }
@@ -77,10 +82,10 @@ function firstOfEach<One extends Remark>(
 }
 
 export function ofConversation(
-  scan: NoticeScan,
+  scan: NotificationScan,
   { changeId, kind, state, revision, openedIndex }: ChangeSummary,
   conversation: Conversation | undefined,
-): readonly Notice[] {
+): readonly Notification[] {
   if (conversation === undefined) return []
   const { revisedAt, objections, comments } = conversation
   const isWanted =
@@ -90,17 +95,25 @@ export function ofConversation(
   const wanted = { changeId, index: openedIndex, key: `${changeId}-${revision}`, at: revisedAt }
   const eventOf = ({ index, at }: Remark) => ({ changeId, index, at, key: changeId })
   return [
-    ...(isWanted ? changeNotice(scan, { ...wanted, type: 'approval.wanted' }, request) : []),
+    ...(isWanted ? changeNotification(scan, { ...wanted, type: 'approval.wanted' }, request) : []),
     ...objections.flatMap((one) =>
-      changeNotice(scan, { ...eventOf(one), type: 'change.objected' }, withOrigin(objection(one))),
+      changeNotification(
+        scan,
+        { ...eventOf(one), type: 'change.objected' },
+        withOrigin(objection(one)),
+      ),
     ),
     ...comments.flatMap((one) =>
-      changeNotice(scan, { ...eventOf(one), type: 'change.commented' }, withOrigin(comment(one))),
+      changeNotification(
+        scan,
+        { ...eventOf(one), type: 'change.commented' },
+        withOrigin(comment(one)),
+      ),
     ),
   ]
 }
 
-const request: Word = (_name, subject) => {
+const request: NotificationWord = (_name, subject) => {
   const { view, facts } = subject
   const { changeId, revision, author } = view
   const change = facts.isRestricted
@@ -117,17 +130,17 @@ const request: Word = (_name, subject) => {
   }
 }
 
-function objection({ person, index }: Remark): Word {
+function objection({ person, index }: Remark): NotificationWord {
   return (name, { view, authors }) => ({
     sentence: say`${name} was rejected by ${person}. It stays open: answer, revise or withdraw it.`,
     data: { by: person },
     to: authors,
-    quote: textOf(view.decisions.find((decision) => decision.index === index)),
+    quote: detachedText(view.decisions.find((decision) => decision.index === index)),
   })
 }
 
 /** A comment goes to the authors. An author's comment also goes to those who have commented or objected before. */
-function comment({ person, index }: Remark): Word {
+function comment({ person, index }: Remark): NotificationWord {
   return (name, { view, facts, authors }) => {
     const { comments = [], decisions } = view
     const said = comments.find((one) => one.index === index)
@@ -140,7 +153,7 @@ function comment({ person, index }: Remark): Word {
       sentence: say`${name} has a comment from ${person}${about}.`,
       data: { by: person, path: path ?? null },
       to: [...authors, ...(authors.includes(person) ? earlier : [])].filter((to) => to !== person),
-      quote: textOf(said),
+      quote: detachedText(said),
       commenter: person,
     }
   }

@@ -2,38 +2,43 @@ import type { HealingView } from '../../../../domain/queries/index.js'
 import { counted } from '../../../../base/wording.js'
 import { spareVoters } from '../../../../domain/cluster-health/index.js'
 import { silencePatienceMs } from '../limits.js'
-import { nodeNotice, type Notice, type NoticeScan, type NoticeType } from '../notice.js'
+import {
+  nodeNotification,
+  type Notification,
+  type NotificationScan,
+  type NotificationType,
+} from '../notice.js'
 
 /** Reports only the autopilot's actions, not those of operators. */
 export function ofUnhealthyNode(
-  scan: NoticeScan,
+  scan: NotificationScan,
   episode: HealingView['episodes'][number],
-): readonly Notice[] {
+): readonly Notification[] {
   const { node, action, by, symptoms, standby, released } = episode
   if (by === 'people') return []
   const data = { node, symptoms, standby: standby ?? null }
-  const noticeFor = (
-    type: NoticeType,
+  const notificationFor = (
+    type: NotificationType,
     { index, at }: { readonly index: number; readonly at: number },
     text: string,
-  ) => nodeNotice(scan, { type, index, at, key: node }, { sentence: [text], data })
+  ) => nodeNotification(scan, { type, index, at, key: node }, { sentence: [text], data })
   if (action === 'replace') {
     const text = `The node ${node} is down. ${standby ?? ''} has replaced it. Add a new standby with "countersign node add NEW-ID --learner".`
-    return noticeFor('node.replaced', episode, text)
+    return notificationFor('node.replaced', episode, text)
   }
   const why = symptoms.join(', ')
   const text = `The node ${node} is isolated because of ${why}. It votes, but serves no clients. Run "countersign status".`
-  const isolated = noticeFor('node.isolated', episode, text)
+  const isolated = notificationFor('node.isolated', episode, text)
   if (released === undefined) return isolated
   const again = `The node ${node} serves clients again. It was isolated because of ${why}.`
-  return [...isolated, ...noticeFor('node.released', released, again)]
+  return [...isolated, ...notificationFor('node.released', released, again)]
 }
 
-/** The nodes date a silence a little differently, so a notice's id has that time only roughly. */
+/** The nodes date a silence a little differently, so a notification's id has that time only roughly. */
 const sameSilenceMs = 5 * 60 * 1000
 
 /** It needs no autopilot. An isolated node is left out: that was told, or people did it for maintenance. */
-export function ofSilentNodes(scan: NoticeScan): readonly Notice[] {
+export function ofSilentNodes(scan: NotificationScan): readonly Notification[] {
   const { contact, reads, nowMs } = scan
   if (contact === undefined) return []
   const { silent, voters, configurationIndex: index } = contact
@@ -49,6 +54,6 @@ export function ofSilentNodes(scan: NoticeScan): readonly Notice[] {
     const key = `${node}-${Math.floor(since / sameSilenceMs)}`
     const sentence = [`The node ${node} is down or cut off. ${left} Run "countersign status".`]
     const event = { type: 'node.down', index, at, key } as const
-    return nodeNotice(scan, event, { sentence, data: { node, canLose } })
+    return nodeNotification(scan, event, { sentence, data: { node, canLose } })
   })
 }

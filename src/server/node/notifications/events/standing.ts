@@ -1,31 +1,37 @@
-/** Tells those who approved a standing approval that it needs a renewal. Its uses have the notices of any change. */
+/** Tells those who approved a standing approval that it needs a renewal. Its uses have the notifications of any change. */
 import { renewalCommand, suspensionText } from '../../../../domain/wording/index.js'
 import type { StandingView } from '../../../../domain/queries/index.js'
 import { isStandingValid } from '../../../../domain/changes/index.js'
 import { renewalNoticeMsMax } from '../limits.js'
-import { changeNotice, type Notice, type NoticeScan } from '../notice.js'
+import { changeNotification, type Notification, type NotificationScan } from '../notice.js'
 import { say } from '../phrase.js'
-import { textOf } from './changes.js'
+import { detachedText } from './changes.js'
 
-export function ofSuspension(scan: NoticeScan, standing: StandingView): readonly Notice[] {
+export function ofSuspension(
+  scan: NotificationScan,
+  standing: StandingView,
+): readonly Notification[] {
   const { name, changeId, suspended, approvers } = standing
   if (suspended === undefined) return []
   const { at, why, by = null, changeId: cause = null } = suspended
   // A person can still suspend what a rollback has suspended in part.
   const event = { changeId, at, index: indexOf(scan, changeId), key: `${changeId}-${why}` }
-  return changeNotice(
+  return changeNotification(
     scan,
     { ...event, type: 'standing.suspended' },
     (_change, { view, authors }) => ({
       sentence: say`The standing approval ${name} was suspended ${suspensionText(suspended)}. ${renewal(name)}`,
       data: { standing: name, why, by, cause },
       to: [...authors, ...approvers].filter((person) => person !== by),
-      quote: textOf(view.decisions.findLast(({ person }) => person === by)),
+      quote: detachedText(view.decisions.findLast(({ person }) => person === by)),
     }),
   )
 }
 
-export function ofComingExpiry(scan: NoticeScan, standing: StandingView): readonly Notice[] {
+export function ofComingExpiry(
+  scan: NotificationScan,
+  standing: StandingView,
+): readonly Notification[] {
   const {
     name,
     changeId,
@@ -38,14 +44,18 @@ export function ofComingExpiry(scan: NoticeScan, standing: StandingView): readon
   if (scan.nowMs < at) return []
   const expiresAt = new Date(until).toISOString()
   const event = { changeId, at, index: indexOf(scan, changeId), key: changeId }
-  return changeNotice(scan, { ...event, type: 'standing.expiring' }, (_change, { authors }) => ({
-    sentence: say`The standing approval ${name} expires at ${expiresAt}. ${renewal(name)}`,
-    data: { standing: name, expiresAt },
-    to: [...authors, ...approvers],
-  }))
+  return changeNotification(
+    scan,
+    { ...event, type: 'standing.expiring' },
+    (_change, { authors }) => ({
+      sentence: say`The standing approval ${name} expires at ${expiresAt}. ${renewal(name)}`,
+      data: { standing: name, expiresAt },
+      to: [...authors, ...approvers],
+    }),
+  )
 }
 
 const renewal = (name: string): string => `To renew it, run "${renewalCommand(name)}".`
 
-const indexOf = ({ reads }: NoticeScan, changeId: string): number =>
+const indexOf = ({ reads }: NotificationScan, changeId: string): number =>
   reads.outline(changeId)?.openedIndex ?? 0

@@ -1,5 +1,5 @@
-/** Notices about what units have not done in time: pass a stage, or recover. */
-import { unitReportsTrigger } from '../../../../core/approval/index.js'
+/** Notifications about what replicas have not done in time: pass a stage, or recover. */
+import { replicaReportsTrigger } from '../../../../core/approval/index.js'
 import { shortId } from '../../../../base/short-id.js'
 import type { Adoption, Straggler } from '../../../../domain/rollouts/index.js'
 import { ongoingText } from '../../../../domain/incidents/index.js'
@@ -11,22 +11,23 @@ import type {
 } from '../../../../domain/queries/index.js'
 import type { ConfigReads } from '../../ports/index.js'
 import {
-  noticeLifeMs,
+  notificationLifeMs,
   patienceMs,
   reportsPatienceMs,
   scannedMax,
-  unitsNamedMax,
+  replicasNamedMax,
 } from '../limits.js'
 import {
-  changeNotice,
-  noticeIdOf,
-  type NoticeEvent,
-  type Notice,
-  type NoticeScan,
+  changeNotification,
+  notificationIdOf,
+  type NotificationEvent,
+  type Notification,
+  type NotificationScan,
 } from '../notice.js'
-import { say, unquoted, type Phrase } from '../phrase.js'
+import { say, unquoted, type NotificationPhrase } from '../phrase.js'
 
-const isDue = (at: number, nowMs: number): boolean => at <= nowMs && at >= nowMs - noticeLifeMs
+const isDue = (at: number, nowMs: number): boolean =>
+  at <= nowMs && at >= nowMs - notificationLifeMs
 
 const reportsDueAt = ({ until = Infinity }: RunningRollout): number => until + reportsPatienceMs
 
@@ -36,7 +37,7 @@ function recoveryDueAt({ state, recoveredAt, endedAt = Infinity }: IncidentSumma
   return state === 'rolled-back' && recoveredAt === undefined ? endedAt + patienceMs : Infinity
 }
 
-/** Returns the changes whose units must be looked at before a scan, since that takes several time slices. */
+/** Returns the changes whose replicas must be looked at before a scan, since that takes several time slices. */
 export function overdueChanges(reads: ConfigReads, nowMs: number): readonly string[] {
   return [
     ...reads.status().rollouts.filter((one) => isDue(reportsDueAt(one), nowMs)),
@@ -44,7 +45,10 @@ export function overdueChanges(reads: ConfigReads, nowMs: number): readonly stri
   ].map(({ changeId }) => changeId)
 }
 
-export function ofMissingReports(scan: NoticeScan, rollout: RunningRollout): readonly Notice[] {
+export function ofMissingReports(
+  scan: NotificationScan,
+  rollout: RunningRollout,
+): readonly Notification[] {
   const { changeId, stage, stages } = rollout
   const at = reportsDueAt(rollout)
   if (!isDue(at, scan.nowMs)) return []
@@ -55,14 +59,17 @@ export function ofMissingReports(scan: NoticeScan, rollout: RunningRollout): rea
   const event = { changeId, at, index, key: `${changeId}-${stage}` }
   const adoption = scan.adoptions?.get(changeId)
   const why = adoption?.waitsFor === undefined ? '' : say`: ${unquoted(adoption.waitsFor)}`
-  return changeNotice(scan, { ...event, type: 'rollout.overdue' }, (name, { authors }) => ({
+  return changeNotification(scan, { ...event, type: 'rollout.overdue' }, (name, { authors }) => ({
     sentence: say`${name} still waits in ${stageNumberText(rollout)}${why}. ${advice(adoption, `show ${shortId(changeId)}`)}`,
     data: { stage, stages },
     to: authors,
   }))
 }
 
-export function ofMissingRecovery(scan: NoticeScan, incident: IncidentSummary): readonly Notice[] {
+export function ofMissingRecovery(
+  scan: NotificationScan,
+  incident: IncidentSummary,
+): readonly Notification[] {
   const { changeId, state, trigger, beganIndex: index } = incident
   const at = recoveryDueAt(incident)
   const adoption = scan.adoptions?.get(changeId)
@@ -70,21 +77,21 @@ export function ofMissingRecovery(scan: NoticeScan, incident: IncidentSummary): 
     return []
   const { applied, reached } = adoption
   const event = { changeId, at, index, key: recoveryKeyOf(changeId) }
-  return changeNotice(scan, { ...event, type: 'incident.open' }, (name, { authors }) => ({
+  return changeNotification(scan, { ...event, type: 'incident.open' }, (name, { authors }) => ({
     sentence: say`${name} was rolled back, but ${reached - applied} of ${reached} replicas have not recovered. ${advice(adoption, `incident show ${shortId(changeId)}`)}`,
     data: { state, signal: trigger ?? null },
     to: authors,
   }))
 }
 
-/** The nodes date a harm a little differently, so a notice's id has that time only roughly. */
+/** The nodes date a harm a little differently, so a notification's id has that time only roughly. */
 const sameHarmMs = 15 * 60 * 1000
 
 /** Returns null if another notice tells of it: the change was blamed, or the recovery from its rollback is awaited. */
 function unwellEvent(
   reads: ConfigReads,
   { changeId, state, since, failing, hasEnded = false, verdict, requestHarm }: OngoingIncident,
-): NoticeEvent | null {
+): NotificationEvent | null {
   const change = reads.delivered(changeId)
   // The list of incidents is up to two seconds older than the state.
   if (
@@ -97,7 +104,7 @@ function unwellEvent(
     if (incident === undefined || change.rollback === undefined) return null
     const { recoveredAt, beganIndex: index } = incident
     if (recoveredAt === undefined) {
-      // A rollback that harms is told at once, in place of the notice of a missing recovery.
+      // A rollback that harms is told at once, in place of the notification of a missing recovery.
       const hasHarmed = since > change.rollback.at && incident.trigger === undefined
       return hasHarmed
         ? { type: 'incident.open', index, key: recoveryKeyOf(changeId), at: since }
@@ -107,7 +114,7 @@ function unwellEvent(
   }
   const index = change.rollback?.index ?? change.delivery.moves[0]?.index ?? 0
   const period = Math.max(0, Math.floor((since - change.at) / sameHarmMs))
-  // The notice of a lost host must not use up that of a service that fails afterwards.
+  // The notification of a lost host must not use up that of a service that fails afterwards.
   const trouble = failing > 0 ? 'failing' : (requestHarm ?? 'silent')
   // People who wait for the outcome of a comparison are told when no rollback follows.
   const isTested = verdict === 'cleared' || verdict === 'restarted'
@@ -115,18 +122,23 @@ function unwellEvent(
   return { type: 'incident.open', index, key, at: since }
 }
 
-/** Leaves out those that need no notice any more, so that a long outage costs no further look at the units. */
+/** Leaves out those that need no notification any more, so that a long outage costs no further look at the replicas. */
 export function untoldOf(
   unwell: readonly OngoingIncident[],
-  { reads, nowMs, isNew }: Pick<NoticeScan, 'reads' | 'nowMs' | 'isNew'>,
+  { reads, nowMs, isNew }: Pick<NotificationScan, 'reads' | 'nowMs' | 'isNew'>,
 ): readonly OngoingIncident[] {
   return unwell.filter((one) => {
     const event = unwellEvent(reads, one)
-    return event !== null && isDue(event.at, nowMs) && isNew(noticeIdOf(reads, event), event.type)
+    return (
+      event !== null && isDue(event.at, nowMs) && isNew(notificationIdOf(reads, event), event.type)
+    )
   })
 }
 
-export function ofUnwellUnits(scan: NoticeScan, unwell: OngoingIncident): readonly Notice[] {
+export function ofUnwellReplicas(
+  scan: NotificationScan,
+  unwell: OngoingIncident,
+): readonly Notification[] {
   const { changeId, state } = unwell
   const event = unwellEvent(scan.reads, unwell)
   if (event === null) return []
@@ -134,24 +146,24 @@ export function ofUnwellUnits(scan: NoticeScan, unwell: OngoingIncident): readon
   const failed = adoption?.stragglers.filter(
     (one) => one.state !== 'pending' && one.state !== 'unreporting',
   )
-  return changeNotice(scan, { ...event, changeId }, (name, { authors }) => ({
-    sentence: say`${name} ${ongoingText(unwell)}.${someUnits(failed ?? [])} ${advice(adoption, `show ${shortId(changeId)}`)}`,
-    data: { state: state === 'unblamed' ? 'open' : state, signal: unitReportsTrigger },
+  return changeNotification(scan, { ...event, changeId }, (name, { authors }) => ({
+    sentence: say`${name} ${ongoingText(unwell)}.${someReplicas(failed ?? [])} ${advice(adoption, `show ${shortId(changeId)}`)}`,
+    data: { state: state === 'unblamed' ? 'open' : state, signal: replicaReportsTrigger },
     to: authors,
   }))
 }
 
-/** Leaves out the units' reasons, which may quote values, and names that a chat program could read as markup. */
-export function someUnits(stragglers: readonly Straggler[]): Phrase {
+/** Leaves out the replicas' reasons, which may quote values, and names that a chat program could read as markup. */
+export function someReplicas(stragglers: readonly Straggler[]): NotificationPhrase {
   const named = stragglers
     .filter(({ unit }) => /^[\w.-]{1,64}$/.test(unit))
-    .slice(0, unitsNamedMax)
+    .slice(0, replicasNamedMax)
     .map(({ unit, state }) => `${unit} (${state})`)
   return named.length === 0 ? [] : say` Among the replicas: ${unquoted(named.join(', '))}.`
 }
 
 /** The steps are our own words and ids. */
-function advice(adoption: Adoption | undefined, command: string): Phrase {
+function advice(adoption: Adoption | undefined, command: string): NotificationPhrase {
   const steps = (adoption?.nextSteps ?? []).map((step) => step.replace(/\.?$/, '. '))
   return say`${steps.join('')}Run "countersign ${command}" for more.`
 }

@@ -1,13 +1,13 @@
 import type { WebhookFormat } from '../../config/index.js'
-import type { Notice } from '../notice.js'
+import type { Notification } from '../notice.js'
 import { jsonBody } from './json.js'
 import { mattermostBody } from './mattermost.js'
-import { messageOf, type Audience, type Message } from './message.js'
+import { messageOf, type NotificationAudience, type NotificationMessage } from './message.js'
 import { slackBody } from './slack.js'
 import { teamsBody } from './teams.js'
 
 interface Format {
-  readonly body: (message: Message) => object
+  readonly body: (message: NotificationMessage) => object
   /** The form of a person's handle, and its description for an error. Absent if the format mentions nobody. */
   readonly handle?: { readonly form: RegExp; readonly words: string }
 }
@@ -31,6 +31,10 @@ export const formats: Readonly<Record<WebhookFormat, Format>> = {
   },
 }
 
-export function bodyOf(notice: Notice, format: WebhookFormat, audience: Audience): string {
-  return JSON.stringify(formats[format].body(messageOf(notice, audience)))
+export function bodyOf(
+  notification: Notification,
+  format: WebhookFormat,
+  audience: NotificationAudience,
+): string {
+  return JSON.stringify(formats[format].body(messageOf(notification, audience)))
 }

@@ -1,8 +1,21 @@
 /** The format for programs. */
-import { plainText, say, spelled, unquoted, withUsersText, type Phrase } from '../phrase.js'
-import { neededText, trialLines, type Message } from './message.js'
+import {
+  plainText,
+  say,
+  spelled,
+  unquoted,
+  withUsersText,
+  type NotificationPhrase,
+} from '../phrase.js'
+import { neededText, trialLines, type NotificationMessage } from './message.js'
 
-export function jsonBody({ notice, link, command, difference, quote }: Message): object {
+export function jsonBody({
+  notice,
+  link,
+  command,
+  difference,
+  quote,
+}: NotificationMessage): object {
   const { type, at, sentence, data, change, to } = notice
   const { risk = null, needed = null, trials = [] } = change ?? {}
   const sentences = [
@@ -37,6 +50,6 @@ export function jsonBody({ notice, link, command, difference, quote }: Message):
 }
 
 /** For a text that may be passed on to any chat: users' text in it starts no mention, tag or named link. */
-export function inertText(phrase: Phrase): string {
+export function inertText(phrase: NotificationPhrase): string {
   return plainText(withUsersText(phrase, (text) => text.replace(/[<@]|\](?=[(:[])/g, spelled)))
 }

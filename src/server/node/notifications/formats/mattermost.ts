@@ -1,8 +1,8 @@
 /** A message for an incoming webhook of Mattermost. It has only `text`: a `type` would have to start with `custom_`. */
-import { spelled, type Phrase } from '../phrase.js'
-import { linesOf, linkText, type Message } from './message.js'
+import { spelled, type NotificationPhrase } from '../phrase.js'
+import { linesOf, linkText, type NotificationMessage } from './message.js'
 
-export function mattermostBody(message: Message): object {
+export function mattermostBody(message: NotificationMessage): object {
   const { notice, link, mentioned } = message
   const ours = [
     ...(link === null ? [] : [`[${linkText(message)}](${link})`]),
@@ -16,7 +16,7 @@ export function mattermostBody(message: Message): object {
  * Users' text goes into a code span, where Markdown, mentions and addresses stay text. The server rewrites `<!channel>`
  * and `<address|name>` before it reads the Markdown, so `<` is spelled out there too.
  */
-function markdownOf(phrase: Phrase): string {
+function markdownOf(phrase: NotificationPhrase): string {
   return phrase
     .map((part) =>
       typeof part === 'string'

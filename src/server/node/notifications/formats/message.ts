@@ -1,14 +1,14 @@
-/** A notice as one webhook may show it. The formats differ only in how they lay it out and escape it. */
+/** A notification as one webhook may show it. The formats differ only in how they lay it out and escape it. */
 import { groupedBy } from '../../../../base/grouped-by.js'
 import { shortId } from '../../../../base/short-id.js'
 import { counted, truncate } from '../../../../base/wording.js'
 import { trialStateWords } from '../../../../domain/trials/index.js'
 import type { ChangeFacts, Needed, TrialFacts } from '../change-facts.js'
 import { pathsShownMax, peopleNamedMax, usersTextLengthMax } from '../limits.js'
-import type { Notice } from '../notice.js'
-import { say, unquoted, type Phrase } from '../phrase.js'
+import type { Notification } from '../notice.js'
+import { say, unquoted, type NotificationPhrase } from '../phrase.js'
 
-export interface Audience {
+export interface NotificationAudience {
   /** The URL of the web page, with a slash at its end. Null if the readers cannot reach one. */
   readonly page: string | null
   readonly showsValues: boolean
@@ -16,8 +16,8 @@ export interface Audience {
   readonly mentions: ReadonlyMap<string, string>
 }
 
-export interface Message {
-  readonly notice: Notice
+export interface NotificationMessage {
+  readonly notice: Notification
   readonly link: string | null
   readonly command: string
   /** Null unless the webhook shows values. */
@@ -26,11 +26,14 @@ export interface Message {
   readonly mentioned: readonly { readonly person: string; readonly handle: string }[]
 }
 
-export function messageOf(notice: Notice, { page, showsValues, mentions }: Audience): Message {
-  const { change, to, quote = null } = notice
+export function messageOf(
+  notification: Notification,
+  { page, showsValues, mentions }: NotificationAudience,
+): NotificationMessage {
+  const { change, to, quote = null } = notification
   const place = change === undefined ? '' : `#/changes/${change.changeId}`
   return {
-    notice: showsValues ? notice : withoutValuesInTitle(notice),
+    notice: showsValues ? notification : withoutValuesInTitle(notification),
     link: page === null ? null : page + place,
     command: `countersign ${change === undefined ? 'status' : `show ${shortId(change.changeId)}`}`,
     difference: showsValues ? (change?.difference ?? null) : null,
@@ -44,12 +47,12 @@ export function messageOf(notice: Notice, { page, showsValues, mentions }: Audie
   }
 }
 
-function withoutValuesInTitle(notice: Notice): Notice {
-  const { change, sentence, data } = notice
-  if (change === undefined || !change.isPreApproved || change.isRestricted) return notice
+function withoutValuesInTitle(notification: Notification): Notification {
+  const { change, sentence, data } = notification
+  if (change === undefined || !change.isPreApproved || change.isRestricted) return notification
   const title = `Set ${truncate(change.paths[0] ?? '', usersTextLengthMax)}${more(change.pathCount - 1)}`
   return {
-    ...notice,
+    ...notification,
     sentence: sentence.map((part) =>
       typeof part !== 'string' && part.isTitle ? { ...part, text: title } : part,
     ),
@@ -57,12 +60,18 @@ function withoutValuesInTitle(notice: Notice): Notice {
   }
 }
 
-export function linkText({ notice }: Message): string {
+export function linkText({ notice }: NotificationMessage): string {
   return notice.change === undefined ? 'Open Countersign' : 'Open the change'
 }
 
 /** Returns the lines under the sentence. */
-export function linesOf({ notice, link, command, difference, quote }: Message): readonly Phrase[] {
+export function linesOf({
+  notice,
+  link,
+  command,
+  difference,
+  quote,
+}: NotificationMessage): readonly NotificationPhrase[] {
   const { change, clusterName } = notice
   const lines = [
     quote !== null && say`Comment: ${unquoted(quote)}`,
@@ -76,7 +85,7 @@ export function linesOf({ notice, link, command, difference, quote }: Message): 
 }
 
 /** Returns one line for each outcome, the worst first. */
-export function trialLines(trials: readonly TrialFacts[]): readonly Phrase[] {
+export function trialLines(trials: readonly TrialFacts[]): readonly NotificationPhrase[] {
   const groups = groupedBy(trials, ({ state, hasWarnings, isInterim }): string => {
     if (isInterim === true) return 'running'
     return state === 'passed' && hasWarnings ? 'warned' : state
@@ -87,7 +96,13 @@ export function trialLines(trials: readonly TrialFacts[]): readonly Phrase[] {
   })
 }
 
-function changeLines({ isRestricted, paths, pathCount, risk, needed }: ChangeFacts): Phrase[] {
+function changeLines({
+  isRestricted,
+  paths,
+  pathCount,
+  risk,
+  needed,
+}: ChangeFacts): NotificationPhrase[] {
   const shown = paths.slice(0, pathsShownMax)
   const listed = unquoted(truncate(shown.join(', '), usersTextLengthMax))
   const lines = isRestricted

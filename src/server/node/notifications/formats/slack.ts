@@ -1,13 +1,13 @@
 /** A message for an incoming webhook of Slack, in Block Kit. Users' text is only in `plain_text`, which has no markup. */
 import { truncate } from '../../../../base/wording.js'
-import { plainText, type Phrase } from '../phrase.js'
+import { plainText, type NotificationPhrase } from '../phrase.js'
 import { inertText } from './json.js'
-import { linesOf, linkText, type Message } from './message.js'
+import { linesOf, linkText, type NotificationMessage } from './message.js'
 
 /** Slack refuses a message if one of its texts is longer. */
 const textLengthMax = 3000
 
-export function slackBody(message: Message): object {
+export function slackBody(message: NotificationMessage): object {
   const { notice, link, mentioned } = message
   const ours = [
     ...(link === null ? [] : [`<${escaped(link)}|${linkText(message)}>`]),
@@ -28,7 +28,7 @@ export function slackBody(message: Message): object {
   }
 }
 
-function plainSection(lines: readonly Phrase[]): object {
+function plainSection(lines: readonly NotificationPhrase[]): object {
   // Each line has its share, so that a long comment cannot push out the risk.
   const share = Math.floor(textLengthMax / lines.length) - 1
   const text = lines.map((line) => truncate(escaped(plainText(line)), share)).join('\n')

@@ -1,8 +1,8 @@
 /** A message for a webhook of Teams Workflows: an Adaptive Card. Users' text is only in a `TextRun`, which has no Markdown. */
-import { plainText, spelled, withUsersText, type Phrase } from '../phrase.js'
-import { linesOf, linkText, type Message } from './message.js'
+import { plainText, spelled, withUsersText, type NotificationPhrase } from '../phrase.js'
+import { linesOf, linkText, type NotificationMessage } from './message.js'
 
-export function teamsBody(message: Message): object {
+export function teamsBody(message: NotificationMessage): object {
   const { notice, link, mentioned } = message
   const entities = mentioned.map(({ person, handle }) => ({
     type: 'mention',
@@ -26,7 +26,7 @@ export function teamsBody(message: Message): object {
 }
 
 /** A `TextRun` still reads `<at>` as a mention, and `{{DATE(...)}}` as a function. */
-function textBlock(phrase: Phrase, weight: 'Bolder' | 'Default'): object {
+function textBlock(phrase: NotificationPhrase, weight: 'Bolder' | 'Default'): object {
   const text = plainText(withUsersText(phrase, (one) => one.replace(/<|\{(?=\{)/g, spelled)))
   return { type: 'RichTextBlock', spacing: 'Small', inlines: [{ type: 'TextRun', text, weight }] }
 }

@@ -1,7 +1,7 @@
 import t from 'tap'
 import {
   editSettings,
-  Plain,
+  PlainValue,
   type RawValue,
   type SettingsFormat,
 } from '../../../../../src/domain/formats/index.js'
@@ -284,6 +284,6 @@ await t.test('a result that could not be imported is refused', async (t) => {
 })
 
 await t.test('a mark from another format does not change a value', async (t) => {
-  t.equal(edit('a: 1\n', 'yaml', new Map([['a', new Plain('2.0', 2)]])), 'a: 2\n')
-  t.equal(edit('a = 1\n', 'toml', new Map([['a', new Plain('0x10', '0x10')]])), 'a = "0x10"\n')
+  t.equal(edit('a: 1\n', 'yaml', new Map([['a', new PlainValue('2.0', 2)]])), 'a: 2\n')
+  t.equal(edit('a = 1\n', 'toml', new Map([['a', new PlainValue('0x10', '0x10')]])), 'a = "0x10"\n')
 })

@@ -1,7 +1,7 @@
 /** Seeded edits of a tree, with values that its format can hold. */
 import {
   isRawMap,
-  Plain,
+  PlainValue,
   type RawValue,
   type SettingsFormat,
 } from '../../../../../src/domain/formats/index.js'
@@ -50,7 +50,7 @@ export function editAtRandom(tree: RawValue, format: SettingsFormat, draw: Draw)
     if (kind > 7 && (isTyped || (format === 'ini' && depth === 1)))
       return new Map(some().map((item) => [name(), item]))
     if (kind === 0)
-      return pick([0, -3, 2500, 0.25, 1e-7].map((each) => new Plain(String(each), each)))
+      return pick([0, -3, 2500, 0.25, 1e-7].map((each) => new PlainValue(String(each), each)))
     const hasNull = format === 'json' || format === 'yaml' || (format === 'ini' && depth === 2)
     return kind === 1 ? pick([true, false, hasNull ? null : true]) : pick(strings)
   }

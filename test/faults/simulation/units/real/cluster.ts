@@ -52,7 +52,7 @@ export class Cluster {
     } as const
     const harness = (this.harness = new ReceiptHarness({ ...withEmergencies, prod }, level))
     this.genesis = encodeCanonical(json(harness.genesis))
-    // A unit also ends a temporary value by its own clock, which must not be ahead of the log's.
+    // A replica also ends a temporary value by its own clock, which must not be ahead of the log's.
     harness.tickTo(Date.now() + 60 * minute)
     for (const name of services) {
       const key = { ...harness.newKey(name), uses: ['report'] }

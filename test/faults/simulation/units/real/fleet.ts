@@ -64,7 +64,7 @@ export class Fleet {
     if (this.#running === undefined) return undefined
     const replica = await this.#start(`new-${++this.#starts}`, true)
     const fresh = await this.#look('new', replica).finally(() => replica.stop())
-    // No watch tells of the end of a stand-in, and a unit looks again only after up to 30 s.
+    // No watch tells of the end of a stand-in, and a replica looks again only after up to 30 s.
     const slowness = ['wait', 'last stage', 'early end'].includes(word) ? 4 : 1
     const objection =
       objectionTo(fresh) ?? (await this.#converge('running', this.#running, fresh, slowness))

@@ -6,12 +6,12 @@ import { CountersignError } from '../../../../../src/base/errors.js'
 import type { Config } from '../../../../../src/client/library/config.js'
 import {
   openConfig,
-  openUnit,
+  openReplica,
   type ConfigOptions,
 } from '../../../../../src/client/library/open-config.js'
 import { Upstreams } from '../../../../../src/client/api/follow/index.js'
 import { connect } from '../../../../../src/client/api/index.js'
-import { Environments } from '../../../../../src/daemons/exec/environments.js'
+import { ProgramEnvironments } from '../../../../../src/daemons/exec/environments.js'
 import { openMemory, readPlan, runAgent } from '../../../../../src/daemons/file-agent/index.js'
 import { refusalBy } from '../../../../../src/client/replica/index.js'
 import { signerOf } from '../../../../support/state-machine/harness.js'
@@ -63,7 +63,7 @@ const identityOf = ({ service = '' }: Reader): string | undefined => identities.
 const complaintOf = ({ status }: Config): string | undefined =>
   status.why?.message ?? status.problem?.why
 
-const unitOf = ({ unit, reader }: Place): NonNullable<ConfigOptions['reader']> => ({
+const replicaOf = ({ unit, reader }: Place): NonNullable<ConfigOptions['reader']> => ({
   unit,
   ...(reader.isCanary && { labels: canary }),
 })
@@ -75,7 +75,7 @@ function readingOf(place: Place): ConfigOptions {
     cluster: { addresses: [cluster.address] },
     trust: { genesis: cluster.genesis },
     prefix: reader.isSharing ? prefixesOf(reader) : prefix,
-    reader: unitOf(place),
+    reader: replicaOf(place),
     startWithinMs,
     ...(!isOnce && { cacheDir: folder }),
     ...(service !== undefined && { service, report: { key: signerOf(service) } }),
@@ -100,7 +100,7 @@ async function startLibrary(place: Place): Promise<Replica> {
 
 async function startExec(place: Place): Promise<Replica> {
   const { reader } = place
-  const environments = new Environments({
+  const environments = new ProgramEnvironments({
     prefix: reader.prefix,
     shared: prefixesOf(reader).slice(1),
     command: [],
@@ -110,7 +110,7 @@ async function startExec(place: Place): Promise<Replica> {
     service: reader.service,
   })
   const ignore = (): void => undefined
-  const source = await openUnit(readingOf(place), {
+  const source = await openReplica(readingOf(place), {
     listener: { stale: ignore, fresh: ignore, problem: ignore },
     supervised: { isJob: place.isOnce, takesTurns: false, restarts: true, isOnlySignalled: false },
   })
@@ -173,7 +173,7 @@ async function startAgent(place: Place): Promise<Replica> {
     client,
     upstreams,
     aside: client,
-    reader: unitOf(place),
+    reader: replicaOf(place),
     key: undefined,
     isOnce,
     variables: {},
