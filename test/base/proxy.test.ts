@@ -13,7 +13,7 @@ import { LogClient } from '../../src/tasks/verify-log/log-client.js'
 import { ForgeApi } from '../../src/tasks/pull-requests/forge/api.js'
 import { httpWitness } from '../../src/server/node/certification/witness-link.js'
 import { webhookAt } from '../../src/server/node/notifications/webhook.js'
-import { prometheusAt, ScrapeWatch } from '../../src/server/node/signals/prometheus.js'
+import { prometheusAt, ScrapeWatch } from '../../src/server/node/watched-metrics/prometheus.js'
 import { ExampleLog } from '../support/example-log.js'
 
 const proxy = 'http://proxy.example:3128'

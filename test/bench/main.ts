@@ -16,7 +16,7 @@ async function chosen(flags: BenchFlags): Promise<Benchmark> {
   if (flags.audit) return (await import('./audit/report.js')).runAudit
   if (flags.risk) return (await import('./risk/report.js')).runRisk
   if (flags.edge) return (await import('./edge/report.js')).runEdge
-  if (flags.units) return (await import('./units/report.js')).runReplicas
+  if (flags.units) return (await import('./replicas/report.js')).runReplicas
   if (flags.fleet) return (await import('./fleet/report.js')).runFleet
   if (flags.admission) return (await import('./admission/report.js')).runAdmission
   if (flags.flags) return (await import('./flags/report.js')).runFlags

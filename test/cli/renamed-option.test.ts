@@ -1,7 +1,7 @@
 /** The released spelling of a renamed option does what the shown one does. */
 import { Command } from 'commander'
 import t from 'tap'
-import { codeOption } from '../../src/cli/changes/short-codes.js'
+import { codeOption } from '../../src/cli/changes/fingerprints.js'
 import { addReaderOptions, provenOption } from '../../src/cli/shared-options.js'
 import { run } from './terminal.js'
 

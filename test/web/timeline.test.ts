@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { deploymentPath, deploymentValue } from '../../src/domain/deployments/index.js'
-import { fakeMetrics } from '../support/fake-signals.js'
+import { fakeMetrics } from '../support/fake-metrics.js'
 import { hour, json, minute, second } from '../support/state-machine/harness.js'
 import { resize } from './browser.js'
 import { looksRight } from './lists.js'

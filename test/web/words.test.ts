@@ -1,6 +1,6 @@
 /** What the page says in words, without a browser. */
 import t from 'tap'
-import { figure, summaryOf, withGaps } from '../../src/web/parts/signal-series.js'
+import { figure, summaryOf, withGaps } from '../../src/web/parts/metric-series.js'
 import { dueText } from '../../src/web/parts/moments.js'
 import { leafSentence } from '../../src/web/audit-log/leaf-sentence.js'
 import { badChange, watchedHarness } from '../support/state-machine/watched-changes.js'

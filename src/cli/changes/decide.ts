@@ -45,7 +45,7 @@ import { keepsRunningText } from '../../domain/deployments/words/index.js'
 import { renewalCommand } from '../../domain/wording/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { selectNamed, selectWaiting, type ChangeSelection, type Selector } from './selection.js'
-import { checkCodes, codeOption } from './short-codes.js'
+import { checkCodes, codeOption } from './fingerprints.js'
 import { insteadOfRollbackLines } from './switch-back.js'
 import {
   explainRefused,

@@ -17,7 +17,7 @@ import { fact, signatoryLines } from '../present/review.js'
 import { countOption, gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { reportSubmitted } from './outcome.js'
-import { checkCodes } from './short-codes.js'
+import { checkCodes } from './fingerprints.js'
 import { fingerprintOption } from '../shared-options.js'
 
 interface Options {

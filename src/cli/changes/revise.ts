@@ -17,7 +17,7 @@ import {
 import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
 import { failure } from '../../base/failures.js'
-import { checkCodes, codeOption } from './short-codes.js'
+import { checkCodes, codeOption } from './fingerprints.js'
 import { proposeChange } from './propose-change.js'
 import { offeringToSeal } from '../sealing/offer-to-seal.js'
 import { proposeAgainText } from '../present/state.js'

@@ -3,7 +3,7 @@ import { predates, isAbortOnly } from '../../core/approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { checkCodes, codeOption } from './short-codes.js'
+import { checkCodes, codeOption } from './fingerprints.js'
 import {
   adoptionIfKnown,
   composeChange,

@@ -20,7 +20,7 @@ import { gistOf } from '../present/risk.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { findRelated, unprovenLines, type ReadChanges } from './related.js'
-import { isCodeOf } from './short-codes.js'
+import { isCodeOf } from './fingerprints.js'
 
 export interface Selector {
   readonly session: Session

@@ -19,7 +19,7 @@ import {
 import type { Adoption, Straggler } from '../../domain/rollouts/index.js'
 import { fact } from '../present/review.js'
 import { stragglerCells, stragglerLines } from '../present/stragglers.js'
-import { valueText } from './signals.js'
+import { valueText } from './metrics.js'
 import { table } from '../columns.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, lengthText, timeText } from '../../base/time-text.js'

@@ -4,7 +4,7 @@ import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText } from '../../base/time-text.js'
-import { answersJson, askNodes, valueText } from './signals.js'
+import { answersJson, askNodes, valueText } from './metrics.js'
 
 export function define(command: Command, open: OpenSession): void {
   command.action(async () => {

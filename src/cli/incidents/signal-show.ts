@@ -8,7 +8,7 @@ import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText } from '../../base/time-text.js'
-import { answersJson, askNodes, comparedLines, plotText, valueText } from './signals.js'
+import { answersJson, askNodes, comparedLines, plotText, valueText } from './metrics.js'
 
 const columns = 40
 

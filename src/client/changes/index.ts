@@ -78,7 +78,7 @@ export {
   type OpenChange,
 } from './read-change.js'
 export { readTimeline, timeOfWrite, type HistoryRequest } from './read-timeline.js'
-export { readReplicas, type ReplicasOfChange } from './read-units.js'
+export { readReplicas, type ReplicasOfChange } from './read-replicas.js'
 export {
   deliveredDiff,
   verifiedDiff,

@@ -28,7 +28,7 @@ import {
 import type { RollbackWrites } from '../../domain/rollbacks/index.js'
 import type { Adoption } from '../../domain/rollouts/index.js'
 import { withLoginVerdict } from './login-review.js'
-import { readSourceReplicas } from './read-units.js'
+import { readSourceReplicas } from './read-replicas.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import {
   deliveredSheet,

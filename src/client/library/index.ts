@@ -8,7 +8,7 @@ export type {
   Plain,
 } from './config.js'
 export { openConfig, type ClusterPlace, type ConfigOptions } from './open-config.js'
-export type { ReportOptions } from './unit-options.js'
+export type { ReportOptions } from './replica-options.js'
 export type { ErrorCode } from '../../base/error-table.js'
 export { CountersignError } from '../../base/errors.js'
 export type { TrustOptions } from '../api/index.js'

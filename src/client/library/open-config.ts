@@ -16,10 +16,10 @@ import { OpenedSecrets, Values } from '../replica/index.js'
 import { checkPrefixes } from '../../domain/formats/settings/several-prefixes.js'
 import { CacheFile } from './cache-file.js'
 import { LiveConfig, warn, type Config } from './config.js'
-import { checkReplicaOptions, reportKeyOf } from './unit-options.js'
+import { checkReplicaOptions, reportKeyOf } from './replica-options.js'
 import { LibraryProgram } from './service.js'
 import type { ConfigOptions, Role, ReplicaOptions } from './types.js'
-import { ReplicaSource } from './unit-source.js'
+import { ReplicaSource } from './replica-source.js'
 
 export type { ClusterPlace, ConfigOptions, ReplicaOptions } from './types.js'
 export type { ReplicaSource }

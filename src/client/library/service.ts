@@ -19,7 +19,7 @@ import { LiveConfig, warn, type ValuesSource } from './config.js'
 import { validateMsMax } from './limits.js'
 import { ServedRequests } from './served-requests.js'
 import type { ConfigOptions } from './types.js'
-import type { ReplicaSource } from './unit-source.js'
+import type { ReplicaSource } from './replica-source.js'
 
 interface Parts {
   readonly options: Pick<ConfigOptions, 'prefix' | 'validate'>

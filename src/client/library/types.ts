@@ -5,7 +5,7 @@ import type { FreshnessEvents, Upstreams } from '../api/follow/index.js'
 import type { TrustOptions } from '../api/index.js'
 import type { OpenedSecrets } from '../replica/index.js'
 import type { ConfigValues } from './config.js'
-import type { ReportOptions } from './unit-options.js'
+import type { ReportOptions } from './replica-options.js'
 
 /** Where the configuration is served: nodes, edges, or both. */
 export interface ClusterPlace {

@@ -127,7 +127,7 @@ export {
   requiredPlan,
   stagingRules,
 } from './rules/required-plan.js'
-export type { HealthRecord } from './unit-record.js'
+export type { HealthRecord } from './health-record.js'
 export { isExcepted } from './documents/promote.js'
 export {
   promotionsFrom,

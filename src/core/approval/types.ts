@@ -4,7 +4,7 @@
  *
  * `Ms` is log time (the cluster's agreed clock) in milliseconds since the Unix epoch. `Revision` is a log index.
  */
-import type { HealthRecord } from './unit-record.js'
+import type { HealthRecord } from './health-record.js'
 import type { Json } from '../signing/json.js'
 
 export type Ms = number

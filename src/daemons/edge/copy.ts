@@ -25,7 +25,7 @@ import { EdgeAlarms, type EdgeAlarm } from './alarms.js'
 import { CopyFollower, type FollowerOptions } from './follower.js'
 import { seenAtMs } from './known-log.js'
 import { defaultPace, type EdgePace } from './limits.js'
-import { EdgeData, type EdgeDataOptions } from './replica.js'
+import { EdgeData, type EdgeDataOptions } from './edge-data.js'
 
 export interface CopyOptions
   extends FollowerOptions, Pick<EdgeDataOptions, 'completed' | 'switched'> {

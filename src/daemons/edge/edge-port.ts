@@ -15,7 +15,7 @@ import type {
 import { WatchHub } from '../../server/node/engine/watch-hub.js'
 import type { ProvenLevel } from '../../core/audit/receipt/index.js'
 import { watchersMax } from './limits.js'
-import type { EdgeData } from './replica.js'
+import type { EdgeData } from './edge-data.js'
 import type { ServedReceipts } from './served-receipts.js'
 
 interface EdgePortOptions {

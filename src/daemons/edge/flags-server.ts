@@ -14,7 +14,7 @@ import { addOfrepRoutes, eventsRoute, FlagEvents, ofrepRoot } from '../ofrep/ind
 import { readersWithin } from './http-server.js'
 import { requestTimeoutMs } from './limits.js'
 import { PublicFlags } from './public-flags.js'
-import type { EdgeData } from './replica.js'
+import type { EdgeData } from './edge-data.js'
 
 interface FlagsOptions {
   readonly edgeData: Pick<EdgeData, 'view' | 'requireComplete'>

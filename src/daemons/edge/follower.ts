@@ -26,7 +26,7 @@ import type { EdgeAlarm, EdgeAlarms } from './alarms.js'
 import { seenAtMs, type EdgeProofs } from './known-log.js'
 import { answerMs, refusedForMs, staleMs, type EdgePace } from './limits.js'
 import { isRefusal, Refusals } from './refusals.js'
-import type { EdgeBatch, EdgeData } from './replica.js'
+import type { EdgeBatch, EdgeData } from './edge-data.js'
 
 export interface FollowerOptions {
   readonly wallMs: () => number

@@ -6,7 +6,7 @@ import { everyMember, isAtOrBelow } from '../../core/approval/index.js'
 import { flagFoldersOf, hasVariants, publicFlagsFolder } from '../../domain/flags/index.js'
 import { isEmptyMapping, layoutPathsOver } from '../../domain/formats/settings/tree.js'
 import { publicFlagsIn, type Flags } from '../ofrep/index.js'
-import type { EdgeData } from './replica.js'
+import type { EdgeData } from './edge-data.js'
 
 interface Known {
   readonly version: string

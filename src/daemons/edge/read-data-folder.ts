@@ -9,7 +9,7 @@ import { valueOf, type ClusterDirectory } from '../../client/api/index.js'
 import { Values } from '../../client/replica/index.js'
 import { EdgeStore } from '../../server/storage/index.js'
 import type { HeldValues } from '../../tasks/backups/index.js'
-import { readView } from './replica.js'
+import { readView } from './edge-data.js'
 
 /** LevelDB writes this file. */
 export const isDataFolder = (folder: string): Promise<boolean> =>

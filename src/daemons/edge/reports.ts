@@ -9,7 +9,7 @@ import { ReportIntake, ReportRelay, reportTickMs } from '../../server/api/replic
 import type { Envelope } from '../../core/signing/index.js'
 import type { Copy, CopyOptions } from './copy.js'
 import { answerMs } from './limits.js'
-import { stillLoading } from './replica.js'
+import { stillLoading } from './edge-data.js'
 
 export interface ReportsOptions extends Pick<CopyOptions, 'readAs' | 'wallMs'> {
   /** Called when the upstreams begin to refuse this edge's batches, and not when they only give no answer. */

@@ -54,7 +54,7 @@ export {
   openParts,
   type CurrentEntries,
   type OpenedRevision,
-} from './signed-content.js'
+} from './decode-revision.js'
 export {
   arrivalTexts,
   endText,

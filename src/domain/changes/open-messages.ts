@@ -28,7 +28,7 @@ import {
   openContent,
   openParts,
   type OpenedRevision,
-} from './signed-content.js'
+} from './decode-revision.js'
 
 /**
  * Decodes the envelope of a revision (default: the latest) and compares it with the server's view. Throws

@@ -3,7 +3,7 @@ import { maxOf, minOf } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { blame, type SuspectVerdict } from './blame/blame.js'
 import type { BlamedCall, BlameSeries } from './blame/incident.js'
-import type { HealthProblem, MetricAlert, MetricState } from './signal-alert.js'
+import type { HealthProblem, MetricAlert, MetricState } from './metric-alert.js'
 import type { Direction } from './statistics.js'
 
 export interface BlameContext extends MetricContext {

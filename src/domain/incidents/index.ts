@@ -13,10 +13,10 @@ export {
   type HealthProblem,
   type MetricAlert,
   type MetricState,
-} from './signal-alert.js'
+} from './metric-alert.js'
 export { HarmRecord } from './harm-record.js'
 export { compareSides, type SidesComparison } from './compare-sides.js'
-export { ReplicaComparison, type ReplicasVerdict } from './unit-comparison.js'
+export { ReplicaComparison, type ReplicasVerdict } from './replica-comparison.js'
 export type { Round } from './usual-values.js'
 
 export {

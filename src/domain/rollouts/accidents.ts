@@ -1,8 +1,8 @@
 /** Tells the harm of a change from an accident that came during it, by comparing the replicas of one service. */
 import type { Ms, Revision } from '../../core/approval/index.js'
-import { isAwaitingTurn } from './known-unit.js'
+import { isAwaitingTurn } from './known-replica.js'
 import { provenMs, settleMsOf, triedRevisionOf } from './services.js'
-import { keepsOldValues, type ReplicaProgress } from './standing.js'
+import { keepsOldValues, type ReplicaProgress } from './replica-progress.js'
 import type { KnownReplica, RolloutTrouble } from './types.js'
 
 /** Failures that begin further apart than this have different causes. */

@@ -7,7 +7,7 @@ import { explainQueues } from './queue-wait.js'
 import { Reach, type ReachedDelivery } from './reach.js'
 import { isSettling, survivorsOf } from './recovery.js'
 import { explainWait, type StageTerms } from './stage-wait.js'
-import { progressOfReplicas, stragglerOf, type ReplicaProgress } from './standing.js'
+import { progressOfReplicas, stragglerOf, type ReplicaProgress } from './replica-progress.js'
 import type { Adoption, KnownReplica, Straggler } from './types.js'
 import { allOf, countsOf, reportersOf } from './stage-evidence.js'
 

@@ -4,7 +4,7 @@ import { covers } from '../../base/prefixes.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
 import { lengthText } from '../../base/time-text.js'
 import { counted } from '../../base/wording.js'
-import { takesAtRestart, roleOf, serviceOf } from './known-unit.js'
+import { takesAtRestart, roleOf, serviceOf } from './known-replica.js'
 import type { TurnTimes } from './turn-times.js'
 import type { KnownReplica } from './types.js'
 

@@ -2,7 +2,7 @@
 import type { Ms, Revision } from '../../core/approval/index.js'
 import { maxOf, minOf } from '../../base/lists.js'
 import type { Reach } from './reach.js'
-import { keepsOldValues, type ReplicaProgress } from './standing.js'
+import { keepsOldValues, type ReplicaProgress } from './replica-progress.js'
 import type { KnownReplica, RolloutProblem, RolloutTrouble } from './types.js'
 
 /** What happened around a change. */

@@ -3,7 +3,7 @@ import { eachInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
 import type { Reach } from './reach.js'
-import type { ReplicaProgress } from './standing.js'
+import type { ReplicaProgress } from './replica-progress.js'
 
 /** Returns the names that several reporters use. */
 export function* sharedNamesOf(live: readonly ReplicaProgress[]): Steps<ReadonlySet<string>> {

@@ -5,9 +5,9 @@ import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../core/signing/index.js'
 import { firstOf, isLive, replicaName, sharedNamesOf } from './candidates.js'
 import { isCured, isOutage, needsCure } from './cure.js'
-import { isAwaitingTurn, roleOf, serviceOf } from './known-unit.js'
+import { isAwaitingTurn, roleOf, serviceOf } from './known-replica.js'
 import type { Reach } from './reach.js'
-import type { ReplicaProgress } from './standing.js'
+import type { ReplicaProgress } from './replica-progress.js'
 import { allOf, type Reporters } from './stage-evidence.js'
 
 interface Chosen {

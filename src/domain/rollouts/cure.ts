@@ -2,8 +2,8 @@
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { isFailing, isJob, isLost } from './accidents.js'
-import { serviceOf } from './known-unit.js'
-import type { ReplicaProgress } from './standing.js'
+import { serviceOf } from './known-replica.js'
+import type { ReplicaProgress } from './replica-progress.js'
 import { allOf, isEnough, type Reporters } from './stage-evidence.js'
 
 /** When a database returns, its clients recover within this time of each other. A longer lead is the change's doing. */

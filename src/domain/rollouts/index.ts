@@ -33,7 +33,12 @@ export type { MetricProblem } from './stage-wait.js'
 export { explainArrival } from './arrival.js'
 export { TurnTimes } from './turn-times.js'
 export { findStageWarnings } from './stage-warnings.js'
-export { isUnwell, progressOfReplicas, stragglerOf, type ReplicaProgress } from './standing.js'
+export {
+  isUnwell,
+  progressOfReplicas,
+  stragglerOf,
+  type ReplicaProgress,
+} from './replica-progress.js'
 export {
   allOf,
   countsOf,
@@ -58,7 +63,14 @@ export { namesForServices, namesInNeed } from './coverage.js'
 export { curedAfterMs, isCure, isCured } from './cure.js'
 export { findOutsideCauses, isHeldByCallers } from './outside-causes.js'
 export { isOutweighed, type WeightRegister } from './weight.js'
-export { announcedMs, queueKeyOf, queueOf, turnAt, type Queue, type QueuedChange } from './queue.js'
+export {
+  announcedMs,
+  queueKeyOf,
+  queueOf,
+  turnAt,
+  type Queue,
+  type QueuedChange,
+} from './restart-order.js'
 export { leftOutBy } from './left-out.js'
 export {
   driftedSince,
@@ -66,7 +78,7 @@ export {
   shownProblemOf,
   takesAtRestart,
   whyUnready,
-} from './known-unit.js'
+} from './known-replica.js'
 export { detailsOf } from './report-labels.js'
 export { isProblemOlder } from './blame.js'
-export { isReached } from './standing.js'
+export { isReached } from './replica-progress.js'

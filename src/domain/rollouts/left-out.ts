@@ -3,7 +3,7 @@ import type { Hex16, Revision } from '../../core/approval/index.js'
 import { eachInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import type { Reach } from './reach.js'
-import { progressOfReplicas } from './standing.js'
+import { progressOfReplicas } from './replica-progress.js'
 import type { KnownReplica, LeftOutChanges } from './types.js'
 
 /** Each takes a read, and a reporter can invent any number. */

@@ -19,7 +19,7 @@ import {
   togetherMs,
 } from './accidents.js'
 import type { History } from './blame.js'
-import { serviceOf } from './known-unit.js'
+import { serviceOf } from './known-replica.js'
 import type { Reach } from './reach.js'
 import type { ReporterDocuments } from './reporters.js'
 import type { Reporters } from './stage-evidence.js'

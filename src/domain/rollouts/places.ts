@@ -10,7 +10,7 @@ import { isFailing } from './accidents.js'
 import type { History } from './blame.js'
 import { distinctReporters, type KnownReporter } from './reporters.js'
 import { settleMsOf, briefMsAfter } from './services.js'
-import { isReached, type ReplicaProgress } from './standing.js'
+import { isReached, type ReplicaProgress } from './replica-progress.js'
 
 /** Stops in one place that make a loop. Fewer are enough if the replicas without the change go on undisturbed. */
 const loopStops = { alone: 3, compared: 2 }

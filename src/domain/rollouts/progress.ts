@@ -17,10 +17,10 @@ import {
 } from './accidents.js'
 import { isHeldBack } from './held-back.js'
 import { replicaForgottenAfterMs } from './limits.js'
-import { isAwaitingTurn, isTakingTurn } from './known-unit.js'
+import { isAwaitingTurn, isTakingTurn } from './known-replica.js'
 import type { Reach } from './reach.js'
 import { provenMs, triedRevisionOf } from './services.js'
-import type { ReplicaProgress } from './standing.js'
+import type { ReplicaProgress } from './replica-progress.js'
 import type { KnownReplica } from './types.js'
 import { isEnough } from './stage-evidence.js'
 

@@ -4,10 +4,10 @@ import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
 import { isFailing, troubleOf } from './accidents.js'
-import { isAwaitingTurn, serviceOf } from './known-unit.js'
+import { isAwaitingTurn, serviceOf } from './known-replica.js'
 import { progressOf } from './progress.js'
 import type { Reach } from './reach.js'
-import type { ReplicaProgress } from './standing.js'
+import type { ReplicaProgress } from './replica-progress.js'
 
 const undoText = ({ change }: Reach): string =>
   `If the old values have stopped working, bring the change back: countersign rollback ${shortId(change.delivery.changeId)} --undo`

@@ -12,7 +12,7 @@ import {
 } from '../../core/approval/index.js'
 import { maxOf } from '../../base/lists.js'
 import type { Steps } from '../../base/steps.js'
-import { areSameLabels } from './known-unit.js'
+import { areSameLabels } from './known-replica.js'
 import type { KnownReplica } from './types.js'
 
 export interface ReachedDelivery {

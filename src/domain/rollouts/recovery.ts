@@ -4,7 +4,7 @@ import { filterInSteps } from '../../base/lists-in-steps.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
 import { withFields } from '../../base/with-fields.js'
 import { isProblemOlder } from './blame.js'
-import { hasRestartedAfter, type ReplicaProgress } from './standing.js'
+import { hasRestartedAfter, type ReplicaProgress } from './replica-progress.js'
 import { allOf, countsOf, isEnough, type Criteria, type Reporters } from './stage-evidence.js'
 
 /** A replica that has not come back this long after its end, while others report, is no longer wanted. */

@@ -23,7 +23,7 @@ import {
 } from './entries.js'
 import * as limits from './limits.js'
 import { ReplicaListing } from './listing.js'
-import { areSameLabels } from './known-unit.js'
+import { areSameLabels } from './known-replica.js'
 import { detailsOf, withProcesses } from './report-labels.js'
 import { Room } from './room.js'
 import { hasNeverRun, RolloutService, serviceKeyOf } from './services.js'

@@ -7,7 +7,7 @@ import { compareCodeUnits } from '../../core/signing/index.js'
 import { firstOf, isLive, replicaName, namesOf, sharedNamesOf } from './candidates.js'
 import { namesForServices } from './coverage.js'
 import type { Reach } from './reach.js'
-import type { ReplicaProgress } from './standing.js'
+import type { ReplicaProgress } from './replica-progress.js'
 import { allOf, independentOf, isEvidence, isHeir, type Reporters } from './stage-evidence.js'
 
 const ppmPerPercent = 10_000

@@ -15,11 +15,11 @@ import {
   lackedFirstValues,
   type History,
 } from './blame.js'
-import { hasLabels, isAwaitingTurn, roleOf, serviceOf } from './known-unit.js'
+import { hasLabels, isAwaitingTurn, roleOf, serviceOf } from './known-replica.js'
 import { withPlaces } from './places.js'
 import type { KnownReporter } from './reporters.js'
 import type { ServiceRequests } from './requests/types.js'
-import { isReached, type ReplicaProgress } from './standing.js'
+import { isReached, type ReplicaProgress } from './replica-progress.js'
 import type { KnownReplica } from './types.js'
 
 /** The standings of each reporter's replicas, one list for each of its services. */

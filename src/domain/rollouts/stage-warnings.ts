@@ -2,7 +2,7 @@
 import type { Stage } from '../../core/approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
-import { hasLabels } from './known-unit.js'
+import { hasLabels } from './known-replica.js'
 import type { KnownReplica } from './types.js'
 
 export interface StagePlan {

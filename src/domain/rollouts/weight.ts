@@ -6,7 +6,7 @@ import { globMatches, type Id, type Path, type ServiceRecord } from '../../core/
 import { eachInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import type { Reach } from './reach.js'
-import type { ReplicaProgress } from './standing.js'
+import type { ReplicaProgress } from './replica-progress.js'
 import { allOf, type Reporters } from './stage-evidence.js'
 
 export interface WeightRegister {

@@ -14,7 +14,7 @@ import { quotedText, titledMark, wordText } from '../rollouts/words/index.js'
 import { healthReasonText, replicaStateText } from '../services/index.js'
 import { responseLines } from './response.js'
 import { findSteps } from './steps.js'
-import { strandedLines } from './stranded-units.js'
+import { strandedLines } from './stranded-replicas.js'
 import type {
   TroubleChangeFacts,
   TroubleCircumstances,

@@ -17,7 +17,7 @@ import { escapeLine, plainWords } from '../wording/index.js'
 import { rolloutCommand } from '../rollbacks/index.js'
 import { possibleActions } from '../changes/index.js'
 import { canRollBack, holdTexts, isRollbackHarmful, waitsForReports } from './response.js'
-import { isBystander } from './stranded-units.js'
+import { isBystander } from './stranded-replicas.js'
 import { namesText, switchStep, whoText } from './switch-step.js'
 import type {
   TroubleChangeFacts,

@@ -12,7 +12,7 @@ export { Healer } from './incidents/healer.js'
 export { readServiceKey } from './incidents/own-service.js'
 export { Responder } from './incidents/responder.js'
 export { RecordKeeper } from './replicas/record-keeper.js'
-export { ReplicaResponder } from './replicas/unit-responder.js'
+export { ReplicaResponder } from './replicas/replica-responder.js'
 export {
   findSelf,
   knownMembers,
@@ -40,7 +40,7 @@ export {
   type ConfiguredWebhook,
 } from './notifications/configured-webhooks.js'
 export type { NotificationSources } from './notifications/change-facts.js'
-export type { NodeContact } from './notifications/notice.js'
+export type { NodeContact } from './notifications/notification.js'
 export { storedEntries } from './recovery/peer-answers.js'
 export {
   genesisSnapshotOf,
@@ -52,7 +52,7 @@ export {
 } from './recovery/recover-node.js'
 export { RepairMode, type RepairStorage } from './recovery/repair-mode.js'
 export { Scrub } from './recovery/scrub.js'
-export { configuredSources, type ConfiguredSources } from './signals/configured-sources.js'
-export { WatchedMetrics } from './signals/signals.js'
+export { configuredSources, type ConfiguredSources } from './watched-metrics/configured-sources.js'
+export { WatchedMetrics } from './watched-metrics/watched-metrics.js'
 export { askForTransfer, createPeers, showRestore } from './transport/index.js'
 export { signSettingsQuestion } from './membership/settings-question.js'

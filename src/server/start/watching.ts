@@ -21,7 +21,7 @@ import { NodeReports, reportTickMs, type Fleet } from '../api/replicas/index.js'
 import { Simulations, TrialDispatcher } from '../api/trials/index.js'
 import type { Engine } from './engine.js'
 import { keepDelivered, readDelivered } from '../storage/index.js'
-import { contactOf, notificationSources, publicAdoption } from './notice-sources.js'
+import { contactOf, notificationSources, publicAdoption } from './notification-sources.js'
 import { partLog, type NodeParts } from './parts.js'
 import type { StopOrder } from './stop-order.js'
 

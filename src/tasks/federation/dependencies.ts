@@ -20,7 +20,7 @@ import { findPromotionTargets } from '../../client/changes/index.js'
 import type { ChangeSummary, HistoryView } from '../../domain/queries/index.js'
 import type { FederationRoute } from './followed.js'
 import { isAlive, proposalsOf } from './proposals.js'
-import { isSameValue } from './standing.js'
+import { isSameValue } from './kept-values.js'
 
 export interface Dependencies {
   /** The local changes that must be active first. */

@@ -17,7 +17,7 @@ import type { Followed, FederationRoute } from './followed.js'
 import { findLocalWrites, type LocalWrites } from './local-writes.js'
 import { CourierMemory } from './memory.js'
 import { mayProposeAgain, noProposals, proposalsOf } from './proposals.js'
-import { findKeptValues, isSameValue, replacedBy, type KeptValues } from './standing.js'
+import { findKeptValues, isSameValue, replacedBy, type KeptValues } from './kept-values.js'
 import type { FederationStep, Surveyed } from './surveyed.js'
 import { isWrittenAfter } from './write-order.js'
 

@@ -2,7 +2,7 @@
 import { isOpen, type Hex16, type Path } from '../../core/approval/index.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
 import type { Proposals } from './proposals.js'
-import type { KeptValues } from './standing.js'
+import type { KeptValues } from './kept-values.js'
 
 /** The local action that follows from a change's state in the other cluster. */
 export type FederationStep = 'propose' | 'withdraw' | 'take-back' | 'none'

@@ -6,7 +6,7 @@ import type { ChangeView } from '../../domain/queries/index.js'
 import { fetchJson } from '../http.js'
 import { Notice } from '../parts/layout.js'
 import { useBeat } from '../parts/time.js'
-import { shortTimeText } from '../parts/units.js'
+import { shortTimeText } from '../parts/replicas.js'
 import { useRefreshed } from '../settled.js'
 
 const sourcesAskedMax = 20

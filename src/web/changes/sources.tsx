@@ -2,7 +2,7 @@
 import { stoodSentences } from '../../domain/promotions/index.js'
 import type { ChangeView } from '../../domain/queries/index.js'
 import { Fold } from '../parts/layout.js'
-import { shortTimeText, Replicas } from '../parts/units.js'
+import { shortTimeText, Replicas } from '../parts/replicas.js'
 import { TitleLink } from '../parts/user-text.js'
 
 /** The page asks again and again for the replicas of each. */

@@ -7,7 +7,7 @@ import { asJson } from '../../core/signing/index.js'
 import { flagStateTexts } from '../../domain/flags/words/index.js'
 import { standingText, stepsTexts } from '../../domain/governance/index.js'
 import { Notice } from '../parts/layout.js'
-import { shortTimeText } from '../parts/units.js'
+import { shortTimeText } from '../parts/replicas.js'
 import { linkTo } from '../routes.js'
 import { ComposedProposal, type ComposedWrite } from '../values/composed-proposal.js'
 

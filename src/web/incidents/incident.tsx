@@ -20,12 +20,12 @@ import { Badge, Id, type Tone } from '../parts/badge.js'
 import { PageHeader, Panel } from '../parts/layout.js'
 import { Facts, Table } from '../parts/table.js'
 import { duration, Time, useBeat } from '../parts/time.js'
-import { Stragglers, Replicas } from '../parts/units.js'
+import { Stragglers, Replicas } from '../parts/replicas.js'
 import { UserText } from '../parts/user-text.js'
 import { Related } from '../related/related.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
-import { MetricPlots } from './incident-signals.js'
+import { MetricPlots } from './incident-metrics.js'
 
 const trail = <a href={linkTo(['incidents'])}>Incidents</a>
 

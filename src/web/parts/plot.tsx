@@ -9,7 +9,7 @@ import {
   withGaps,
   type SeriesMark,
   type PlottedSeries,
-} from './signal-series.js'
+} from './metric-series.js'
 
 interface Line extends PlottedSeries {
   readonly name: string

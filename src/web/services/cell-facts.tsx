@@ -4,7 +4,7 @@ import { cellFacts, type CellFact } from '../../domain/services/index.js'
 import { renderPhrase, type Mark, type Phrase } from '../../domain/wording/index.js'
 import type { ServiceCell, ServiceRow } from '../../domain/queries/index.js'
 import { capitalised, Words } from '../parts/phrases.js'
-import { shortTimeText } from '../parts/units.js'
+import { shortTimeText } from '../parts/replicas.js'
 import { linkTo } from '../routes.js'
 import { serviceLink } from './links.js'
 

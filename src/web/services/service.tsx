@@ -21,7 +21,7 @@ import { CellHealth, HealthBadge, toneOfHealth } from './health.js'
 import { History } from './history.js'
 import { EditLink, serviceLink } from './links.js'
 import { useLiveAnswer } from './live-answer.js'
-import { ReplicaList } from './unit-list.js'
+import { ReplicaList } from './replica-list.js'
 
 const ServiceValues = onDemand(async () => (await import('./service-values.js')).ServiceValues)
 

@@ -2,7 +2,7 @@
 import { standingText } from '../../domain/governance/index.js'
 import type { StandingView } from '../../domain/queries/index.js'
 import { Panel } from '../parts/layout.js'
-import { shortTimeText } from '../parts/units.js'
+import { shortTimeText } from '../parts/replicas.js'
 import { linkTo } from '../routes.js'
 import { ApprovalState } from './approval-state.js'
 

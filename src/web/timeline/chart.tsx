@@ -8,11 +8,11 @@ import type { TimelineAnswer } from '../../server/api/status-port/index.js'
 import type { Period } from '../../domain/queries/index.js'
 import { dayText, secondsText } from '../parts/moments.js'
 import { stackedInsetsPx } from '../parts/plot.js'
-import { figure } from '../parts/signal-series.js'
+import { figure } from '../parts/metric-series.js'
 import { lanes, type TimelineEntry } from './entries.js'
 import { placeOf, shareOf, ticksIn } from './range.js'
 import { spikesIn, valueAt } from './samples.js'
-import { titleOf } from './signal-plot.js'
+import { titleOf } from './metric-plot.js'
 
 interface ChartProps {
   readonly answer: TimelineAnswer

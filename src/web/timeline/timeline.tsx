@@ -14,7 +14,7 @@ import { Chart } from './chart.js'
 import { entriesOf, EntryList, type TimelineEntry } from './entries.js'
 import { Presets, RangeTools, type RangeEdit } from './range-picker.js'
 import { choiceIn, fixed, type RangeChoice } from './range.js'
-import { MetricPlot } from './signal-plot.js'
+import { MetricPlot } from './metric-plot.js'
 
 interface Address {
   readonly choice: RangeChoice

@@ -7,8 +7,11 @@ import type { Rule, Metric } from '../../../src/core/approval/index.js'
 import type { Applied, Command, MachineEvent } from '../../../src/core/state-machine/index.js'
 import type { AppliedListener, NodePort, Statement } from '../../../src/server/node/ports/index.js'
 import { Responder } from '../../../src/server/node/incidents/responder.js'
-import type { PulledValue } from '../../../src/server/node/signals/prometheus.js'
-import { WatchedMetrics, type MetricsOptions } from '../../../src/server/node/signals/signals.js'
+import type { PulledValue } from '../../../src/server/node/watched-metrics/prometheus.js'
+import {
+  WatchedMetrics,
+  type MetricsOptions,
+} from '../../../src/server/node/watched-metrics/watched-metrics.js'
 import {
   json,
   minute,

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { noise } from '../../domain/incidents/signals.js'
+import { noise } from '../../domain/incidents/metrics.js'
 import { evaluateNab } from './nab.js'
 import { nabScore, profiles, scaled, type Detections } from './nab-score.js'
 

@@ -6,7 +6,7 @@
 import { usualSettings } from '../../../src/domain/incidents/detection/detector.js'
 import { AlarmTrigger, type Persistence } from '../../../src/domain/incidents/detection/verdict.js'
 import { Detector, settingsFor } from '../../../src/domain/incidents/index.js'
-import { falseAlarms } from './healthy-signals.js'
+import { falseAlarms } from './healthy-metrics.js'
 import { readSeries, type Series } from './nab-data.js'
 import { figuresOf, tableOf, type Figures } from './nab-figures.js'
 import { nabScore, profiles, type Detections, type Profile } from './nab-score.js'

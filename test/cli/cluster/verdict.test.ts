@@ -16,7 +16,7 @@ import type {
   StatusView,
 } from '../../../src/domain/queries/index.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
-import { fakeMetrics } from '../../support/fake-signals.js'
+import { fakeMetrics } from '../../support/fake-metrics.js'
 
 const clock = { nowMs: 60_000, tickMs: 10 }
 const healthy: StatusView = {

@@ -1,6 +1,6 @@
 // @integration
 import t from 'tap'
-import { noise } from '../../domain/incidents/signals.js'
+import { noise } from '../../domain/incidents/metrics.js'
 import { run } from '../terminal.js'
 
 const begin = Date.UTC(2026, 0, 1)

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import { shopCluster, until, valuesOf } from '../replica/units.js'
+import { shopCluster, until, valuesOf } from '../replica/replicas.js'
 
 const down = { cluster: { addresses: ['127.0.0.1:1'] }, startWithinMs: 50 }
 

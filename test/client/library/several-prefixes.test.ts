@@ -3,7 +3,7 @@ import type { Config, ConfigOptions } from '../../../src/client/library/index.js
 import { encodeCanonical } from '../../../src/core/signing/index.js'
 import { edgeBelow } from '../../daemons/edge/upstream.js'
 import { json } from '../../support/state-machine/harness.js'
-import { shopCluster, until, valuesOf } from '../replica/units.js'
+import { shopCluster, until, valuesOf } from '../replica/replicas.js'
 
 const prefix = ['/prod/shop/', '/prod/shared/']
 

@@ -3,8 +3,8 @@ import t from 'tap'
 import { readyMs } from '../../../src/client/replica/comparison/step.js'
 import { failingMsMin } from '../../../src/client/replica/limits.js'
 import type { Turn } from '../../../src/domain/rollouts/index.js'
-import { SimLog } from '../../faults/simulation/units/sim-log.js'
-import { good, testReplica } from './test-unit.js'
+import { SimLog } from '../../faults/simulation/replicas/sim-log.js'
+import { good, testReplica } from './test-replica.js'
 
 const compared = 'ab'.repeat(16)
 const order: Turn = { state: 'go', askAgainMs: 0, compared, triesEarlier: true }

@@ -5,7 +5,7 @@ import { CountersignError } from '../../../src/base/errors.js'
 import type { ConfigValues } from '../../../src/client/library/index.js'
 import { edgeBelow } from '../../daemons/edge/upstream.js'
 import { minute } from '../../support/state-machine/harness.js'
-import { prefix, shopCluster, until, valuesOf } from './units.js'
+import { prefix, shopCluster, until, valuesOf } from './replicas.js'
 
 const labels = [{ name: 'canary', value: 'yes' }]
 const stagedFor = (bake: string) =>

@@ -4,7 +4,7 @@ import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { generateIdentity } from '../../../src/client/api/index.js'
 import type { ConfigValues } from '../../../src/client/library/index.js'
-import { shopCluster, until, valuesOf, type Writes } from './units.js'
+import { shopCluster, until, valuesOf, type Writes } from './replicas.js'
 
 const first = { HOST: 'a', POOL: 1 }
 

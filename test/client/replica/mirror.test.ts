@@ -2,7 +2,7 @@
 import t from 'tap'
 import { Values } from '../../../src/client/replica/index.js'
 import { Mirror } from '../../../src/client/replica/mirror.js'
-import { batchOf } from './test-unit.js'
+import { batchOf } from './test-replica.js'
 
 const entry = (path: string, value: number, modRevision: number) => ({
   path,

@@ -4,8 +4,8 @@ import t from 'tap'
 import { encodeCanonical } from '../../../src/core/signing/index.js'
 import type { Ledger } from '../../../src/client/replica/index.js'
 import { json } from '../../support/state-machine/harness.js'
-import { testReplica } from './test-unit.js'
-import { shopCluster } from './units.js'
+import { testReplica } from './test-replica.js'
+import { shopCluster } from './replicas.js'
 
 const restoredAt = 1_000_000_000
 

@@ -10,8 +10,8 @@ import {
 } from '../../../src/client/replica/index.js'
 import { lookUpMsMax, retryMs, startLookUps } from '../../../src/client/replica/limits.js'
 import { withReplicas, type AskReplicas } from '../../../src/client/replica/replicas.js'
-import type { ReplicaLoopOptions } from '../../../src/client/replica/unit.js'
-import { testReplica } from './test-unit.js'
+import type { ReplicaLoopOptions } from '../../../src/client/replica/replica.js'
+import { testReplica } from './test-replica.js'
 
 /** It has listed `old` at `/a` and `/b`, which revision 10 has written. Like an edge, its ledger lists no changes. */
 async function newReplica(

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { Turn } from '../../../src/domain/rollouts/index.js'
-import { good, testReplica, type batchOf } from './test-unit.js'
+import { good, testReplica, type batchOf } from './test-replica.js'
 
 /** A number is a stop that this delivery may pass. */
 type Answer = Turn['state'] | 'UNREACHABLE' | 'MALFORMED_REQUEST' | number

@@ -7,7 +7,7 @@ import {
   shiftBetween,
   type Direction,
 } from '../../../src/domain/incidents/statistics.js'
-import { noise } from './signals.js'
+import { noise } from './metrics.js'
 
 await t.test('published and independently computed values', async (t) => {
   // Hollander and Wolfe (1973), p. 69; the values are those of R's wilcox.test.

@@ -1,6 +1,6 @@
 /** Synthetic fleets: replicas that differ, drift and follow the load, with and without a harmful change. */
 import { ReplicaComparison, type Round } from '../../../src/domain/incidents/index.js'
-import { intervalMs, noise, uniform } from './signals.js'
+import { intervalMs, noise, uniform } from './metrics.js'
 
 /** Returns the value of one replica in one interval. */
 export type Measured = (replica: number, at: number) => number

@@ -1,6 +1,6 @@
 /** Simulates a stage of five minutes, in which one replica has a change, as Prometheus would measure it. */
 import { ReplicaComparison, type Round } from '../../../src/domain/incidents/index.js'
-import { noise, uniform } from './signals.js'
+import { noise, uniform } from './metrics.js'
 
 /** Returns whether a replica suffers in the five seconds from `second` on. The change reaches replica 0 at second 0. */
 type Suffers = (replica: number, second: number) => boolean

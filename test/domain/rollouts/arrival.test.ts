@@ -9,7 +9,7 @@ import {
   type KnownReplica,
 } from '../../../src/domain/rollouts/index.js'
 import { roundsOf } from '../../../src/domain/rollouts/arrival.js'
-import { queueKeyOf, queueOf, turnAt } from '../../../src/domain/rollouts/queue.js'
+import { queueKeyOf, queueOf, turnAt } from '../../../src/domain/rollouts/restart-order.js'
 
 const reportOf = (unit: string, kind: ReadMode['kind'] = 'environment'): ReplicaReport => ({
   unit,

@@ -9,7 +9,7 @@ import type {
 import { atOnce, mapInSteps, type Steps } from '../../../src/base/steps.js'
 import type { History } from '../../../src/domain/rollouts/blame.js'
 import { Reach } from '../../../src/domain/rollouts/reach.js'
-import { progressOfReplicas } from '../../../src/domain/rollouts/standing.js'
+import { progressOfReplicas } from '../../../src/domain/rollouts/replica-progress.js'
 import type { KnownReplica } from '../../../src/domain/rollouts/types.js'
 import { reportersOf } from '../../../src/domain/rollouts/stage-evidence.js'
 

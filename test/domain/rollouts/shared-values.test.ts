@@ -7,7 +7,7 @@ import {
   selectionOf,
   type KnownReplica,
 } from '../../../src/domain/rollouts/index.js'
-import { serviceOf } from '../../../src/domain/rollouts/known-unit.js'
+import { serviceOf } from '../../../src/domain/rollouts/known-replica.js'
 import {
   evaluated,
   fleet,

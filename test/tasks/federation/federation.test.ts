@@ -4,7 +4,7 @@ import { parseDuration } from '../../../src/core/approval/index.js'
 import { durationText } from '../../../src/core/approval/index.js'
 import type { RequestFinding, ServiceRequests } from '../../../src/domain/rollouts/index.js'
 import { reportOf } from '../../../src/tasks/federation/courier.js'
-import { findTrouble } from '../../../src/tasks/federation/standing.js'
+import { findTrouble } from '../../../src/tasks/federation/kept-values.js'
 import { nextStep, type ChangeStates } from '../../../src/tasks/federation/survey.js'
 import type { FederationStep } from '../../../src/tasks/federation/surveyed.js'
 

@@ -17,7 +17,7 @@ import {
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { Ending, Selection, TallyBody, ReplicaCounts } from '../types.js'
-import type { HealthRecord } from '../unit-record.js'
+import type { HealthRecord } from '../health-record.js'
 import { predates } from './features.js'
 import { head } from './propose.js'
 

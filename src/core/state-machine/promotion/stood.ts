@@ -1,6 +1,6 @@
 /** Decides whether a write has stood: all readers have had it for a time, and its replicas were healthy (docs/guides/rollouts.md#promote-a-change). */
 import { clockPath, predates } from '../../approval/bodies/features.js'
-import type { HealthRecord } from '../../approval/unit-record.js'
+import type { HealthRecord } from '../../approval/health-record.js'
 import { later } from '../../approval/forms/duration.js'
 import {
   findSourceTerms,

@@ -30,7 +30,7 @@ import type {
   SettingDifference,
   SourceComparison,
 } from './types.js'
-import { countReplicas, showReplica, type CountedReplica } from './units.js'
+import { countReplicas, showReplica, type CountedReplica } from './replicas.js'
 import { countUpdates } from './updates.js'
 
 export interface FleetInput {

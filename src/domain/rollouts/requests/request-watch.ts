@@ -8,7 +8,7 @@ import {
 } from '../../../core/approval/index.js'
 import { eachInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
-import { serviceNameOf, serviceOf } from '../known-unit.js'
+import { serviceNameOf, serviceOf } from '../known-replica.js'
 import { countingServicesPerSignerMax, replicaForgottenAfterMs } from '../limits.js'
 import type { Reach } from '../reach.js'
 import { countingReporters, distinctReporters, type ReporterDocuments } from '../reporters.js'

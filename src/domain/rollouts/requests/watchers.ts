@@ -2,7 +2,7 @@
 import { durationMs, type Stage } from '../../../core/approval/index.js'
 import { filterInSteps, groupInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
-import { hasLabels, serviceNameOf, serviceOf } from '../known-unit.js'
+import { hasLabels, serviceNameOf, serviceOf } from '../known-replica.js'
 import type { KnownReplica } from '../types.js'
 import { msUntilNoticed } from './forecast.js'
 import type { WatchForecast, ForecastLimit, ServiceForecast } from './types.js'

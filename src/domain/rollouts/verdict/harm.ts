@@ -3,8 +3,8 @@ import { filterInSteps } from '../../../base/lists-in-steps.js'
 import type { Steps } from '../../../base/steps.js'
 import { firstHarmOf, isDown, isFailing, isLost } from '../accidents.js'
 import { suspectsOf, type History } from '../blame.js'
-import { isTakingTurn } from '../known-unit.js'
-import type { ReplicaProgress } from '../standing.js'
+import { isTakingTurn } from '../known-replica.js'
+import type { ReplicaProgress } from '../replica-progress.js'
 import { failsLate, hadRunWell, hasTakenIt, isHealthyWith, ranWithout } from './health.js'
 
 /** A failure this soon after a replica took the change is no coincidence. */

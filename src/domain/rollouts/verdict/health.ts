@@ -13,7 +13,7 @@ import {
   troubleOf,
 } from '../accidents.js'
 import { provenMs } from '../services.js'
-import type { ReplicaProgress } from '../standing.js'
+import type { ReplicaProgress } from '../replica-progress.js'
 import type { KnownReplica } from '../types.js'
 
 /** A restart or a failover of something that the replicas call is usually over by then. */

@@ -1,9 +1,9 @@
 /** Puts the findings of all services about one change together. */
 import type { Hex16 } from '../../../core/approval/index.js'
 import type { Steps } from '../../../base/steps.js'
-import { serviceNameOf } from '../known-unit.js'
+import { serviceNameOf } from '../known-replica.js'
 import type { StageFailure } from '../stage-evidence.js'
-import { isReached } from '../standing.js'
+import { isReached } from '../replica-progress.js'
 import type { RolloutVerdict, VerdictKind, VerdictRow } from '../types.js'
 import { isOutweighed } from '../weight.js'
 import { decideNextSteps, isBlaming, isDecisive, verdictKinds } from './decide.js'

@@ -3,7 +3,7 @@ import type { Hex16, Ms } from '../../../core/approval/index.js'
 import { recoveredWithinMs, reportedWithinMs } from '../accidents.js'
 import { provenMs } from '../services.js'
 import { isEvidence } from '../stage-evidence.js'
-import { isReached } from '../standing.js'
+import { isReached } from '../replica-progress.js'
 import type { VerdictKind } from '../types.js'
 import type { ComparisonSymptom } from './comparison.js'
 import {

@@ -6,7 +6,7 @@ import type { Steps } from '../../../base/steps.js'
 import { isFailing } from '../accidents.js'
 import type { History } from '../blame.js'
 import { reportedServiceOf, type OutsideCause } from '../outside-causes.js'
-import { roleOf, serviceOf } from '../known-unit.js'
+import { roleOf, serviceOf } from '../known-replica.js'
 import type { Reach } from '../reach.js'
 import { countingReporters, type ReporterDocuments } from '../reporters.js'
 import type { FollowedChange, RequestWatch } from '../requests/request-watch.js'
@@ -18,7 +18,7 @@ import {
   type StageFailure,
   type Reporters,
 } from '../stage-evidence.js'
-import { progressOfReplicas, type ReplicaProgress } from '../standing.js'
+import { progressOfReplicas, type ReplicaProgress } from '../replica-progress.js'
 import type { KnownReplica, RollbackObstacle } from '../types.js'
 import type { WeightRegister } from '../weight.js'
 import type { VerdictContext } from './decide.js'

@@ -16,8 +16,8 @@ import {
   troubleOf,
 } from '../accidents.js'
 import { countsAgainst, type History } from '../blame.js'
-import { isAwaitingTurn, isTakingTurn } from '../known-unit.js'
-import type { ReplicaProgress } from '../standing.js'
+import { isAwaitingTurn, isTakingTurn } from '../known-replica.js'
+import type { ReplicaProgress } from '../replica-progress.js'
 import type { Counts } from '../types.js'
 import { findHarm, type Harm } from './harm.js'
 import {

@@ -20,7 +20,7 @@ import { ReaderSurvey } from './stuck-readers/reader-survey.js'
 import { ReportRelay } from './reports/relay.js'
 import type { Sightings } from './stuck-readers/sightings.js'
 import { standsInBy } from './reports/stands-in.js'
-import { TurnQueues, type DeliveryReads } from './restart-turns.js'
+import { TurnQueues, type DeliveryReads } from './turn-requests.js'
 
 export interface NodeReportsOptions extends Pick<
   Fleet,

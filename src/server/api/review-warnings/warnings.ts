@@ -26,7 +26,7 @@ import {
 import type { Envelope } from '../../../core/signing/index.js'
 import type { Command } from '../../../core/state-machine/index.js'
 import { decodeProposal, type Fleet } from '../replicas/index.js'
-import { warnOfGuests } from './guest-warnings.js'
+import { warnOfGuests } from './privacy-warnings.js'
 import { warnOfLevel } from './level-warnings.js'
 import { warnOfPart } from './part-warnings.js'
 import { arrivalAt } from './arrival.js'

@@ -20,7 +20,7 @@ import {
 } from '../../../core/signing/index.js'
 import type { LiveChange, MachineReads } from '../../../domain/queries/index.js'
 import { evidenceChangesMax, evidenceSamplesMax } from './limits.js'
-import type { BadMetric } from './signal-watches.js'
+import type { BadMetric } from './metric-watches.js'
 
 interface Detection {
   readonly node: string

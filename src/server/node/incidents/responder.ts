@@ -18,7 +18,7 @@ import type {
   MetricsPort,
   Subscription,
 } from '../ports/index.js'
-import { CanaryWatch, samplesBefore, MetricWatches, type BadMetric } from './signal-watches.js'
+import { CanaryWatch, samplesBefore, MetricWatches, type BadMetric } from './metric-watches.js'
 import { BlameContexts, detectionOf } from './detection.js'
 import { logTimeBehindMaxMs } from './limits.js'
 import { withoutReplacedReleases } from './replaced-releases.js'

@@ -7,7 +7,7 @@ import { decodeLeniently } from '../../../base/text.js'
 import { fromBase64 } from '../../../core/signing/index.js'
 import { pageUrlOf, type NodeConfig } from '../config/index.js'
 import { bodyOf, formats } from './formats/formats.js'
-import type { Notification, NotificationType } from './notice.js'
+import type { Notification, NotificationType } from './notification.js'
 import { webhookAt, type Webhook } from './webhook.js'
 
 export interface ConfiguredWebhook {

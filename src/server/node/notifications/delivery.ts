@@ -13,7 +13,7 @@ import {
   retryMsMax,
   retryMsMin,
 } from './limits.js'
-import type { Notification, NotificationType } from './notice.js'
+import type { Notification, NotificationType } from './notification.js'
 import { DeliveryRefused } from './webhook.js'
 import type { ConfiguredWebhook } from './configured-webhooks.js'
 

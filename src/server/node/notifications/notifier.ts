@@ -23,15 +23,15 @@ import type { ConfiguredWebhook } from './configured-webhooks.js'
 import { DeliveredMarks, type Marks } from './delivered.js'
 import { NotificationDelivery } from './delivery.js'
 import { Conversations } from './events/conversation.js'
-import { overdueChanges, untoldOf } from './events/units.js'
+import { overdueChanges, untoldOf } from './events/replicas.js'
 import {
   expiryNoticeMsMax,
   notificationsWaitingMax,
   touchedMax,
   unwellPatienceMs,
 } from './limits.js'
-import type { NodeContact, Notification, NotificationType } from './notice.js'
-import { notificationsIn } from './notices.js'
+import type { NodeContact, Notification, NotificationType } from './notification.js'
+import { notificationsIn } from './notifications.js'
 import { TrialWaits } from './trial-waits.js'
 
 /** Polling interval. Some notices become due without any entry. */

@@ -12,7 +12,7 @@ import {
   type Sample,
   type DetectorVerdict,
 } from '../../../../src/domain/incidents/index.js'
-import { intervalMs, noise, samplesOf } from '../signals.js'
+import { intervalMs, noise, samplesOf } from '../metrics.js'
 
 const eachSample: DetectorSettings = { ...usualSettings, persistence: { of: 1, samples: 1 } }
 

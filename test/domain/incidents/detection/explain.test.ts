@@ -6,7 +6,7 @@ import {
   sparkline,
   type DetectorVerdict,
 } from '../../../../src/domain/incidents/index.js'
-import { intervalMs, noise, samplesOf } from '../signals.js'
+import { intervalMs, noise, samplesOf } from '../metrics.js'
 
 await t.test('an alert in words and as a picture', async (t) => {
   const draw = noise(1)

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { Rarity } from '../../../../src/domain/incidents/detection/experience.js'
-import { uniform } from '../signals.js'
+import { uniform } from '../metrics.js'
 
 /** More than x comes once in e^x: what the tail is assumed to be. */
 function distances(seed: number, scale = 1): () => number {

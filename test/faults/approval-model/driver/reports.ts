@@ -2,7 +2,7 @@
 import { atOnce, mapInSteps } from '../../../../src/base/steps.js'
 import type { KnownReplica } from '../../../../src/domain/rollouts/index.js'
 import type { Statement } from '../../../../src/server/node/ports/index.js'
-import { ReplicaResponder } from '../../../../src/server/node/replicas/unit-responder.js'
+import { ReplicaResponder } from '../../../../src/server/node/replicas/replica-responder.js'
 import { payloadWord } from '../../../../src/core/signing/index.js'
 import { ManualClock, startMs } from '../../../support/manual-clock.js'
 import { minute, signerOf } from '../../../support/state-machine/harness.js'

@@ -8,8 +8,8 @@ import type {
   WatchRequest,
 } from '../../../../src/server/node/ports/index.js'
 import { Conversations } from '../../../../src/server/node/notifications/events/conversation.js'
-import { notificationsIn } from '../../../../src/server/node/notifications/notices.js'
-import { notificationSources } from '../../../../src/server/start/notice-sources.js'
+import { notificationsIn } from '../../../../src/server/node/notifications/notifications.js'
+import { notificationSources } from '../../../../src/server/start/notification-sources.js'
 import {
   isActivePerson,
   nodeFor,

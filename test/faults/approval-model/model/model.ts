@@ -13,7 +13,7 @@
  * 8. no temporary value outlasts its end, and no end undoes a later write (temporary.ts);
  * 9. a redaction hides no value in use and no change of rules, and only an auditor brings its values back (redactions.ts).
  *
- * That approved values reach their readers is checked in test/faults/simulation/units.
+ * That approved values reach their readers is checked in test/faults/simulation/replicas.
  *
  * Only exceptions.ts excuses a broken promise. The model never says that something must be accepted, so the product may
  * be stricter.

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { durationBoundsMs } from '../../../../src/core/approval/index.js'
 import { minute } from '../../../support/state-machine/harness.js'
-import type { Load } from '../units/sim-program.js'
+import type { Load } from '../replicas/sim-program.js'
 import { hasChange } from './sim-fleet.js'
 import { SimShop, type ShopScenario } from './sim-shop.js'
 import { readStatus } from './sim-status.js'

@@ -1,7 +1,7 @@
 // @slow
 /** ROLLOUT_SEEDS=N runs every scenario with N seeds, and ROLLOUT_SEED=N with that one. */
 import t from 'tap'
-import { lies } from './sim-units.js'
+import { lies } from './sim-replicas.js'
 import { simulateRollout, type Scenario } from './simulate-rollout.js'
 
 type Kind = Omit<Scenario, 'seed'>

@@ -1,7 +1,7 @@
 /** An edge that watches replicas with the real registry, and reports all of them whenever one changes and in a heartbeat. */
 import { atOnce } from '../../../../src/base/steps.js'
 import { ReplicaRegistry, type HeardReport } from '../../../../src/domain/rollouts/registry.js'
-import { everyMs } from './sim-units.js'
+import { everyMs } from './sim-replicas.js'
 
 export class SimEdge {
   readonly registry = new ReplicaRegistry({ startedAt: 0, changed: () => (this.#dueMs = 0) })

@@ -1,9 +1,9 @@
 /** Programs under a supervisor, which starts them again, deploys and scales. Each has a real replica. */
 import type { SeededRandom } from '../../../support/random.js'
-import { SimProcess, type Surroundings } from '../units/sim-process.js'
-import type { Behaviour, Load } from '../units/sim-program.js'
+import { SimProcess, type Surroundings } from '../replicas/sim-process.js'
+import type { Behaviour, Load } from '../replicas/sim-program.js'
 import type { SimLink } from './sim-link.js'
-import { everyMs } from './sim-units.js'
+import { everyMs } from './sim-replicas.js'
 
 export interface Habits extends Pick<Behaviour, 'symptom' | 'failsAfterMs' | 'startMs'> {
   readonly names: 'last' | 'change'

@@ -1,10 +1,10 @@
 /** What connects the replicas of a simulated fleet with the cluster: its changes, their reports and their turns. */
 import type { ReplicaReport } from '../../../../src/core/approval/index.js'
 import type { Reach, Turn, TurnQuestion } from '../../../../src/domain/rollouts/index.js'
-import { SimLog } from '../units/sim-log.js'
+import { SimLog } from '../replicas/sim-log.js'
 import type { SimCluster } from './sim-cluster.js'
 import { SimEdge } from './sim-edge.js'
-import { everyMs } from './sim-units.js'
+import { everyMs } from './sim-replicas.js'
 
 export class SimLink {
   readonly log = new SimLog()

@@ -1,6 +1,6 @@
 /** Plays an accident on a fleet that its seed describes, and returns which properties of rollbacks it broke. */
 import { SeededRandom } from '../../../support/random.js'
-import { symptoms } from '../units/sim-program.js'
+import { symptoms } from '../replicas/sim-program.js'
 import { hasChange } from './sim-fleet.js'
 import { SimShop, type ShopScenario } from './sim-shop.js'
 

@@ -2,11 +2,11 @@
 import type { Stage } from '../../../../src/core/approval/index.js'
 import type { Reach } from '../../../../src/domain/rollouts/index.js'
 import { SeededRandom } from '../../../support/random.js'
-import { symptoms } from '../units/sim-program.js'
+import { symptoms } from '../replicas/sim-program.js'
 import { SimCluster, stepMs } from './sim-cluster.js'
 import { SimFleet, type Habits } from './sim-fleet.js'
 import { SimLink } from './sim-link.js'
-import { everyMs, reads } from './sim-units.js'
+import { everyMs, reads } from './sim-replicas.js'
 
 /** The changes of each story, which come close together. A single change goes out in stages. */
 const stories = {

@@ -15,7 +15,7 @@ import {
   SimReplica,
   type Harm,
   type Lie,
-} from './sim-units.js'
+} from './sim-replicas.js'
 
 export interface Scenario {
   readonly seed: number

@@ -1,7 +1,7 @@
 // @integration
 /** A watch says that it has caught up only when the node has read all that it missed. */
 import t from 'tap'
-import { shopCluster, valuesOf } from '../../../client/replica/units.js'
+import { shopCluster, valuesOf } from '../../../client/replica/replicas.js'
 
 await t.test('batches that a reader may not see do not end its catch-up', async (t) => {
   const cluster = await shopCluster(t)

@@ -6,9 +6,12 @@ import { noReplicas, type Fleet } from '../../../../src/server/api/replicas/inde
 import {
   ofMissingRecovery,
   ofUnwellReplicas,
-} from '../../../../src/server/node/notifications/events/units.js'
+} from '../../../../src/server/node/notifications/events/replicas.js'
 import { plainText } from '../../../../src/server/node/notifications/phrase.js'
-import { notificationSources, publicAdoption } from '../../../../src/server/start/notice-sources.js'
+import {
+  notificationSources,
+  publicAdoption,
+} from '../../../../src/server/start/notification-sources.js'
 import { listed, problem, replica } from '../../../domain/rollouts/fleet.js'
 import { authorityHarness, Scene } from '../../../support/state-machine/authority-stories.js'
 import { hour, minute, rule } from '../../../support/state-machine/harness.js'

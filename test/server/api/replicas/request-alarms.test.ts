@@ -6,10 +6,13 @@ import { requestCountsText } from '../../../../src/domain/rollouts/index.js'
 import { healthReasonText } from '../../../../src/domain/services/index.js'
 import { getService } from '../../../../src/server/api/replicas/index.js'
 import { warnedChange } from '../../../../src/server/api/review-warnings/index.js'
-import { ofUnwellReplicas } from '../../../../src/server/node/notifications/events/units.js'
+import { ofUnwellReplicas } from '../../../../src/server/node/notifications/events/replicas.js'
 import { unwellPatienceMs } from '../../../../src/server/node/notifications/limits.js'
 import { plainText } from '../../../../src/server/node/notifications/phrase.js'
-import { notificationSources, publicAdoption } from '../../../../src/server/start/notice-sources.js'
+import {
+  notificationSources,
+  publicAdoption,
+} from '../../../../src/server/start/notification-sources.js'
 import { IncidentScene } from '../../../support/incident-scene.js'
 import { emergency } from '../../../support/state-machine/emergencies.js'
 import { stages } from '../../../support/state-machine/tallies.js'

@@ -12,7 +12,7 @@ import { createStatusServer } from '../../../../src/server/api/status-port/serve
 import type { Steps } from '../../../../src/base/steps.js'
 import type { MetricsPort } from '../../../../src/server/node/ports/index.js'
 import { FakeNode } from '../../../support/fake-admin-node.js'
-import { fakeMetrics } from '../../../support/fake-signals.js'
+import { fakeMetrics } from '../../../support/fake-metrics.js'
 import { AuditHarness, quorum } from '../../../support/state-machine/audit-harness.js'
 import {
   day,

@@ -5,9 +5,9 @@ import { isReached } from '../../../../src/core/approval/delivery.js'
 import type { LiveChange } from '../../../../src/domain/queries/incidents/suspects.js'
 import type { SelectionView, StageMove } from '../../../../src/domain/queries/views.js'
 import type { MetricFacts } from '../../../../src/server/node/ports/index.js'
-import { CanaryWatch } from '../../../../src/server/node/incidents/signal-watches.js'
+import { CanaryWatch } from '../../../../src/server/node/incidents/metric-watches.js'
 import type { Round } from '../../../../src/domain/incidents/index.js'
-import { noise } from '../../../domain/incidents/signals.js'
+import { noise } from '../../../domain/incidents/metrics.js'
 
 const second = 1000
 const start = 1_700_000_000_000

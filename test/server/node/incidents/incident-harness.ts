@@ -8,7 +8,7 @@ import type {
   TakenSample,
 } from '../../../../src/server/node/ports/index.js'
 import { Responder } from '../../../../src/server/node/incidents/responder.js'
-import { factsOf, watchMetric } from '../../../../src/server/node/signals/feed.js'
+import { factsOf, watchMetric } from '../../../../src/server/node/watched-metrics/feed.js'
 import { messageDigest } from '../../../../src/core/signing/index.js'
 import {
   exampleAgent,

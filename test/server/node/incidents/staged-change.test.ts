@@ -2,7 +2,7 @@
 /** A change goes out in stages over one real state machine, and detectors of three nodes watch the replicas. */
 import t from 'tap'
 import type { Metric, Stage } from '../../../../src/core/approval/index.js'
-import { noise } from '../../../domain/incidents/signals.js'
+import { noise } from '../../../domain/incidents/metrics.js'
 import { errors, quorum, IncidentHarness } from './incident-harness.js'
 
 const byReplica: Metric = {

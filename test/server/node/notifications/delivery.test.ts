@@ -3,7 +3,7 @@ import t, { type Test } from 'tap'
 import { pino, type Logger } from 'pino'
 import { DeliveredMarks, markOf } from '../../../../src/server/node/notifications/delivered.js'
 import { NotificationDelivery } from '../../../../src/server/node/notifications/delivery.js'
-import type { Notification } from '../../../../src/server/node/notifications/notice.js'
+import type { Notification } from '../../../../src/server/node/notifications/notification.js'
 import type { PeerNotices } from '../../../../src/server/node/ports/index.js'
 import {
   commentNotificationsMax,

@@ -17,7 +17,7 @@ import { commentNotificationsOfChangeMax } from '../../../../src/server/node/not
 import type {
   Notification,
   NotificationType,
-} from '../../../../src/server/node/notifications/notice.js'
+} from '../../../../src/server/node/notifications/notification.js'
 import { plainText } from '../../../../src/server/node/notifications/phrase.js'
 import { deploymentsRule, hotfixPolicy } from '../../../../src/tasks/provisioning/index.js'
 import { encodeDetached } from '../../../../src/core/signing/index.js'

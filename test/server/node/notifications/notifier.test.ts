@@ -19,10 +19,10 @@ import { bodyOf } from '../../../../src/server/node/notifications/formats/format
 import type {
   NodeContact,
   NotificationType,
-} from '../../../../src/server/node/notifications/notice.js'
+} from '../../../../src/server/node/notifications/notification.js'
 import { noReplicas } from '../../../../src/server/api/replicas/index.js'
 import { IncidentScene } from '../../../support/incident-scene.js'
-import { notificationSources } from '../../../../src/server/start/notice-sources.js'
+import { notificationSources } from '../../../../src/server/start/notification-sources.js'
 import { webhookAt, type Webhook } from '../../../../src/server/node/notifications/webhook.js'
 import type {
   AppliedListener,

@@ -4,10 +4,10 @@ import { Conversations } from '../../../../src/server/node/notifications/events/
 import type {
   Notification,
   NotificationType,
-} from '../../../../src/server/node/notifications/notice.js'
-import { notificationsIn } from '../../../../src/server/node/notifications/notices.js'
+} from '../../../../src/server/node/notifications/notification.js'
+import { notificationsIn } from '../../../../src/server/node/notifications/notifications.js'
 import type { PeerNotices } from '../../../../src/server/node/ports/index.js'
-import { notificationSources } from '../../../../src/server/start/notice-sources.js'
+import { notificationSources } from '../../../../src/server/start/notification-sources.js'
 import type { StateMachineHarness } from '../../../support/state-machine/harness.js'
 
 export function notificationsOf(...what: Parameters<typeof scanOf>): readonly Notification[] {

@@ -1,7 +1,7 @@
 /** The notifications of uses, suspensions and ends. */
 import t from 'tap'
 import { bodyOf } from '../../../../src/server/node/notifications/formats/formats.js'
-import type { NotificationType } from '../../../../src/server/node/notifications/notice.js'
+import type { NotificationType } from '../../../../src/server/node/notifications/notification.js'
 import { plainText } from '../../../../src/server/node/notifications/phrase.js'
 import { day, hour } from '../../../support/state-machine/harness.js'
 import {

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { bodyOf } from '../../../../src/server/node/notifications/formats/formats.js'
-import type { Notification } from '../../../../src/server/node/notifications/notice.js'
+import type { Notification } from '../../../../src/server/node/notifications/notification.js'
 import { newScene } from '../../api/trials/lone-dispatcher.js'
 import { emergency } from '../../../support/state-machine/emergencies.js'
 import { minute } from '../../../support/state-machine/harness.js'

@@ -22,7 +22,12 @@ import type { Fleet } from '../adoptions.js'
 import type { IncidentNews } from './incident-news.js'
 import { ongoingIncidentsMax, recentChangeMsMax, relapseMs, unwellMsMax } from '../limits.js'
 import { RequestAlarms } from './request-alarms.js'
-import { countByChange, findUnwell, type ReachingChange, type Unwell } from './unwell-units.js'
+import {
+  countByChange,
+  findUnwell,
+  type ReachingChange,
+  type Unwell,
+} from './unhealthy-replicas.js'
 
 /** Replicas that come and go do not take an incident off the list each time. */
 const calmMs = 10_000

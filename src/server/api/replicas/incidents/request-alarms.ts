@@ -10,7 +10,7 @@ import {
 } from '../../../../domain/rollouts/index.js'
 import type { DeliveredChange } from '../../../../domain/queries/index.js'
 import type { ConfigReads } from '../../../node/ports/index.js'
-import { recentUntilOf } from './unwell-units.js'
+import { recentUntilOf } from './unhealthy-replicas.js'
 
 export interface RequestAlarm {
   readonly change: DeliveredChange

@@ -9,7 +9,7 @@ import { findStragglers, type Fleet } from '../adoptions.js'
 import { isGuest } from './guests.js'
 import { peerGuestsMax } from '../limits.js'
 import { Sightings } from './sightings.js'
-import { StoppedReplicas } from './stopped-units.js'
+import { StoppedReplicas } from './stopped-replicas.js'
 
 /** Comparing every replica with the latest changes is the costly part. */
 const trackEveryMs = 10_000

@@ -25,7 +25,7 @@ import {
   type NotificationScan,
   type NotificationType,
   type NotificationWord,
-} from '../notice.js'
+} from '../notification.js'
 import { say } from '../phrase.js'
 
 /** Endings that no person decided. A withdrawal needs no notification. */

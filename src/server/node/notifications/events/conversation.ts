@@ -9,7 +9,7 @@ import {
   type Notification,
   type NotificationScan,
   type NotificationWord,
-} from '../notice.js'
+} from '../notification.js'
 import { quotedTitle, say, unquoted } from '../phrase.js'
 import { candidatesOf, neededPeople, detachedText, withOrigin } from './changes.js'
 

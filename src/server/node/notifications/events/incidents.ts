@@ -16,9 +16,9 @@ import {
   type Notification,
   type NotificationScan,
   type NotificationType,
-} from '../notice.js'
+} from '../notification.js'
 import { say, unquoted, type NotificationPhrase } from '../phrase.js'
-import { someReplicas } from './units.js'
+import { someReplicas } from './replicas.js'
 
 export function ofIncident(
   scan: NotificationScan,

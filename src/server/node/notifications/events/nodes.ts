@@ -7,7 +7,7 @@ import {
   type Notification,
   type NotificationScan,
   type NotificationType,
-} from '../notice.js'
+} from '../notification.js'
 
 /** Reports only the autopilot's actions, not those of operators. */
 export function ofUnhealthyNode(

@@ -1,6 +1,6 @@
 import { stageNumberText } from '../../../../domain/wording/index.js'
 import type { LiveChange, RunningRollout } from '../../../../domain/queries/index.js'
-import { changeNotification, type Notification, type NotificationScan } from '../notice.js'
+import { changeNotification, type Notification, type NotificationScan } from '../notification.js'
 import { say } from '../phrase.js'
 
 /** Skips the first stage, which is the activation and has its own notice. */

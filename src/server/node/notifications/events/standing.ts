@@ -3,7 +3,7 @@ import { renewalCommand, suspensionText } from '../../../../domain/wording/index
 import type { StandingView } from '../../../../domain/queries/index.js'
 import { isStandingValid } from '../../../../domain/changes/index.js'
 import { renewalNoticeMsMax } from '../limits.js'
-import { changeNotification, type Notification, type NotificationScan } from '../notice.js'
+import { changeNotification, type Notification, type NotificationScan } from '../notification.js'
 import { say } from '../phrase.js'
 import { detachedText } from './changes.js'
 

@@ -1,5 +1,5 @@
 import type { WebhookFormat } from '../../config/index.js'
-import type { Notification } from '../notice.js'
+import type { Notification } from '../notification.js'
 import { jsonBody } from './json.js'
 import { mattermostBody } from './mattermost.js'
 import { messageOf, type NotificationAudience, type NotificationMessage } from './message.js'

@@ -5,7 +5,7 @@ import { counted, truncate } from '../../../../base/wording.js'
 import { trialStateWords } from '../../../../domain/trials/index.js'
 import type { ChangeFacts, Needed, TrialFacts } from '../change-facts.js'
 import { pathsShownMax, peopleNamedMax, usersTextLengthMax } from '../limits.js'
-import type { Notification } from '../notice.js'
+import type { Notification } from '../notification.js'
 import { say, unquoted, type NotificationPhrase } from '../phrase.js'
 
 export interface NotificationAudience {
