@@ -10,7 +10,8 @@ const requestTriesMax = 20
 export async function addService(setup: Setup, service: ExampleService): Promise<void> {
   const { file, client, background } = setup
   const { id, prefix } = service
-  const [joined, title] = [placeOf(file, id, 'cluster'), `Add the example service ${id}`]
+  const joined = placeOf(file, id, 'cluster')
+  const title = `Add the example service ${id}`
   const invitationFile = placeOf(file, id, 'invitation')
   const { value: people } = await client.list('/sys/people/')
   const wasAdded = people.some((entry) => entry.path === `/sys/people/${id}`)

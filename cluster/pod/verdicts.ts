@@ -34,7 +34,8 @@ const runs = (member: Member, pod: Pod | undefined): boolean =>
 /** Returns why the release must not be upgraded to this number of pods. */
 export function upgradeProblems(pods: readonly Pod[], replicas: number): readonly string[] {
   const members = membersOf(pods)
-  const [kept, ending] = [pods.slice(0, replicas), pods.slice(replicas)]
+  const kept = pods.slice(0, replicas)
+  const ending = pods.slice(replicas)
   if (members.length === 0) {
     return ending
       .filter(({ exists }) => exists)

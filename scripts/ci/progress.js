@@ -9,7 +9,8 @@ function findCommit(root) {
   if (!existsSync(path.join(root, '.git'))) return undefined
   const git = (...words) =>
     spawnSync('git', ['--no-optional-locks', ...words], { cwd: root, encoding: 'utf8' })
-  const [head, status] = [git('rev-parse', 'HEAD'), git('status', '--porcelain', '-unormal')]
+  const head = git('rev-parse', 'HEAD')
+  const status = git('status', '--porcelain', '-unormal')
   const isClean = head.status === 0 && status.status === 0 && status.stdout === ''
   return isClean ? head.stdout.trim() : undefined
 }

@@ -28,7 +28,8 @@ export async function commandsPage(page, { commandGroups }) {
 function withPart(page, name, text) {
   const start = `<!-- ${name}: made by \`npm run generate\`, do not edit -->`
   const end = `<!-- end of ${name} -->`
-  const [from, to] = [page.indexOf(start), page.indexOf(end)]
+  const from = page.indexOf(start)
+  const to = page.indexOf(end)
   if (from < 0 || to < from) throw new Error(`The page needs the lines ${start} and ${end}`)
   return `${page.slice(0, from)}${start}\n\n${text}\n\n${page.slice(to)}`
 }

@@ -29,7 +29,8 @@ export function whyNoImage({ clone }, architecture) {
 export async function buildImage({ clone, work, commit, name, version, file }, architecture) {
   // The files and the tag for x86-64 were released without a suffix.
   const suffix = architecture === 'amd64' ? '' : `-${architecture}`
-  const [tag, platform] = [`${name}:${version}${suffix}`, `--platform=linux/${architecture}`]
+  const tag = `${name}:${version}${suffix}`
+  const platform = `--platform=linux/${architecture}`
   const options = [platform, `--build-arg=COUNTERSIGN_COMMIT=${commit}`, `--tag=${tag}`]
   run(clone, 'docker', 'build', '--file=cluster/Dockerfile', ...options, '.')
   const saved = path.join(work, 'image.tar')

@@ -87,7 +87,8 @@ const work = fs.mkdtempSync(path.join(os.tmpdir(), 'countersign-release-'))
 try {
   checkConditions()
   // The folder appears only when it is complete, and never keeps files of another commit.
-  const [out, final] = [path.join(work, 'out'), path.join(root, 'release')]
+  const out = path.join(work, 'out')
+  const final = path.join(root, 'release')
   fs.rmSync(final, { recursive: true, force: true })
   fs.mkdirSync(out)
   const gaps = await build(cloneCommit(work, out))

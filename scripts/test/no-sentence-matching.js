@@ -132,7 +132,9 @@ export const noSentenceMatching = {
     const report = (node) => context.report({ node, messageId: 'matched' })
     return {
       'CallExpression[callee.type="MemberExpression"][arguments.length>0]'(node) {
-        const [method, { object }, [first]] = [nameOf(node.callee), node.callee, node.arguments]
+        const method = nameOf(node.callee)
+        const { object } = node.callee
+        const [first] = node.arguments
         if (method === 'test' || method === 'exec') {
           if (looksForWords(first, object, false)) report(node)
         } else if (searches.test(method) || parses.test(method)) {

@@ -35,7 +35,8 @@ function processorSeconds() {
 }
 
 for (const file of JSON.parse(process.env['TEST_FILES'] ?? '[]')) {
-  const [startedMs, usedBefore] = [performance.now(), processorSeconds()]
+  const startedMs = performance.now()
+  const usedBefore = processorSeconds()
   const countsBefore = { ...t.assertTotals }
   const script = path.resolve('dist', file.replace(/\.ts$/, '.js'))
   // A preloaded module has no other way to tell which file runs.

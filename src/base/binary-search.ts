@@ -3,7 +3,8 @@ export function partitionPoint<Item>(
   sorted: readonly Item[],
   isBefore: (item: Item) => boolean,
 ): number {
-  let [low, high] = [0, sorted.length]
+  let low = 0
+  let high = sorted.length
   while (low < high) {
     const middle = (low + high) >>> 1
     if (isBefore(sorted[middle] as Item)) low = middle + 1

@@ -51,8 +51,9 @@ export function* sortInSteps<Item extends object>(
   const left = yield* sortInSteps(items.slice(0, half), compare)
   const right = yield* sortInSteps(items.slice(half), compare)
   const merged: Item[] = []
-  for (let [l, r] = [0, 0]; ;) {
-    const [a, b] = [left[l], right[r]]
+  for (let l = 0, r = 0; ;) {
+    const a = left[l]
+    const b = right[r]
     if (a === undefined || b === undefined) return merged.concat(left.slice(l), right.slice(r))
     const isLeft = compare(a, b) <= 0
     if (isLeft) l += 1

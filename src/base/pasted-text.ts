@@ -61,7 +61,8 @@ type Parses = (lines: readonly string[]) => boolean
 function findFence(lines: readonly string[], parses: Parses): PasteFault | undefined {
   // An indented fence belongs to a string of YAML or INI.
   const isFence = (line: string): boolean => /^\S/.test(line) && fenceAdvice(line) !== undefined
-  const [first, last] = [lines.findIndex(isFence), lines.findLastIndex(isFence)]
+  const first = lines.findIndex(isFence)
+  const last = lines.findLastIndex(isFence)
   const why = fenceAdvice(lines[first] ?? '')
   if (why === undefined) return undefined
   const typed = lines.map(retyped)
@@ -76,7 +77,8 @@ function findSpace(lines: readonly string[], parses: Parses): PasteFault | undef
     parses(lines.map((line, at) => (at < from ? line : retyped(line))))
   if (suspects.length === 0 || !parsesRetypedFrom(0)) return undefined
   // Bisect for the first line that cannot stay as it is.
-  let [low, high] = [0, suspects.length]
+  let low = 0
+  let high = suspects.length
   while (high - low > 1) {
     const middle = (low + high) >> 1
     if (parsesRetypedFrom(suspects[middle])) low = middle

@@ -76,7 +76,8 @@ export async function replaceWithDraft(
 
 /** Removes the drafts of this file that killed processes have left. */
 export async function removeDrafts(target: string, madeBeforeMs = Infinity): Promise<void> {
-  const [parent, prefix] = [path.dirname(target), draftPrefixOf(target)]
+  const parent = path.dirname(target)
+  const prefix = draftPrefixOf(target)
   for (const name of await readdir(parent).catch(() => [])) {
     if (!name.startsWith(prefix)) continue
     const folder = path.join(parent, name)

@@ -46,7 +46,8 @@ const refilledBytesMax = 4 * mebibyte
 
 const ofThisProcess: HeapPorts = {
   sizes: () => {
-    let [takenBytes, oldBytes] = [0, 0]
+    let takenBytes = 0
+    let oldBytes = 0
     for (const space of getHeapSpaceStatistics()) {
       takenBytes += space.physical_space_size
       if (!space.space_name.startsWith('new_')) oldBytes += space.space_used_size

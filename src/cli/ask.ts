@@ -60,7 +60,8 @@ export function askSecretOnTerminal(question: string, lengthMax: number): Promis
   return new Promise((resolve) => {
     let timer: NodeJS.Timeout | undefined
     let check: NodeJS.Immediate | undefined
-    let [isAfterPause, isHinted] = [true, false]
+    let isAfterPause = true
+    let isHinted = false
 
     function finish(secret: string | null): void {
       clearTimeout(timer)

@@ -98,7 +98,8 @@ export class LearnedNodes {
   /** Returns true if these members differ from the known nodes, and were not looked into within the hour. */
   isNews(members: readonly NamedMember[]): boolean {
     if (members.length === 0 || areSameNodes(members, this.#nodes)) return false
-    const [digest, atMs] = [digestOf(members), this.#environment.wallMs()]
+    const digest = digestOf(members)
+    const atMs = this.#environment.wallMs()
     if (digest === this.#tried.digest && Math.abs(atMs - this.#tried.atMs) < againMs) return false
     this.#tried = { digest, atMs }
     this.keep(this.#nodes)

@@ -53,7 +53,8 @@ export class CommandRoute {
 
   /** Keeps `--via` for later commands. Call it after a success. */
   remember(output: Output): void {
-    const [cluster, via] = [this.#cluster, this.#via]
+    const cluster = this.#cluster
+    const via = this.#via
     if (cluster === undefined || this.#options.via === undefined) return
     const file = fileOf(this.#environment, cluster)
     if (file === undefined || rememberedVia(this.#environment, cluster) === via) return

@@ -27,7 +27,9 @@ export const isMark = (file: string): boolean => path.basename(file).startsWith(
 
 /** `file` must not be a link. It need not exist yet. */
 export async function markFile(file: string, service: string): Promise<void> {
-  const [folder, mark, own] = [path.dirname(file), markOf(file), ownerMarkOf(file, service)]
+  const folder = path.dirname(file)
+  const mark = markOf(file)
+  const own = ownerMarkOf(file, service)
   await makePublicFolder(mark)
   if (statsOf(own) !== undefined) return
   for (const other of listFolder(folder).map(({ name }) => path.join(folder, name)))

@@ -89,7 +89,9 @@ export class DaemonHealth {
     setUnready,
   }: WatchOptions): AsyncGenerator<DatedProblem | undefined> {
     const { pause, steadyMs } = this.#time
-    const [beganMs, beganWith, startMs] = [steadyMs(), revision(), this.#patienceMs()]
+    const beganMs = steadyMs()
+    const beganWith = revision()
+    const startMs = this.#patienceMs()
     let dueMs = beganMs + startMs
     let startedInMs: number | undefined
     let wasHealthy: boolean | undefined

@@ -77,7 +77,8 @@ async function request<T>(
   read: (response: Response) => Promise<T>,
 ): Promise<Settled<T>> {
   try {
-    const [headers, token] = [new Headers(init.headers), await readToken()]
+    const headers = new Headers(init.headers)
+    const token = await readToken()
     if (token !== null) headers.set('countersign-token', token)
     // Behind a shared address, the node that answers may not be the one that announced the latest change.
     headers.set('countersign-index', String(currentRevision()))

@@ -69,7 +69,9 @@ const openViews: readonly Route['view'][] = [
 
 function Page() {
   const route = useRoute()
-  const [refusals, hasToken, { issuer, email }] = [usePrivateRefusals(), useHasToken(), useLogin()]
+  const refusals = usePrivateRefusals()
+  const hasToken = useHasToken()
+  const { issuer, email } = useLogin()
   useFollowedLogin(refusals)
   // Only a private cluster has a login.
   const isPrivate = refusals > 0 || issuer !== undefined

@@ -78,7 +78,8 @@ async function allPages<T>(
   ) => Promise<{ readonly items: readonly T[]; readonly next: Cursor | null }>,
 ): Promise<Read<readonly T[]>> {
   const value: T[] = []
-  const [most, revision] = [limit ?? Infinity, currentRevision()]
+  const most = limit ?? Infinity
+  const revision = currentRevision()
   for (let cursor: Cursor | undefined; ;) {
     const { items, next } = await readPage(Math.min(most - value.length, pageSize), cursor)
     pushAll(value, items)

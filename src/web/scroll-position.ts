@@ -40,7 +40,8 @@ function markVisited(): void {
 export function useScrollPosition(main: RefObject<HTMLElement | null>, view: string): void {
   const before = useRef<string | null>(null)
   useLayoutEffect(() => {
-    const [isFirst, isSameView] = [before.current === null, before.current === view]
+    const isFirst = before.current === null
+    const isSameView = before.current === view
     before.current = view
     if (isFirst || main.current === null) return
     const focused = document.activeElement

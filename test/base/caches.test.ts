@@ -1,7 +1,9 @@
 import t from 'tap'
 import { caches, type Cache } from '../../src/base/caches.js'
 
-const [a, b, c] = [{}, {}, {}]
+const a = {}
+const b = {}
+const c = {}
 const kinds: Readonly<Record<string, () => Cache<object, number>>> = {
   byObject: () => caches.byObject(),
   recent: () => caches.recent(2),

@@ -194,7 +194,8 @@ await t.test('a change whose base moved goes STALE; it can be proposed anew', as
     String(
       (await json(`propose --as alice --set /prod/race=${value} --title race`)).result['changeId'],
     )
-  const [winner, loser] = [await propose(1), await propose(2)]
+  const winner = await propose(1)
+  const loser = await propose(2)
   for (const person of ['bob', 'carol']) await json(`approve ${winner} --as ${person}`)
   const shown = await cs(`show ${loser}`)
   t.match(shown.stdout, /state {7}STALE/)

@@ -24,7 +24,8 @@ function openIn(harness: ReceiptHarness): ChangeView {
   return harness.change(changeId)
 }
 
-const [real, practice] = [openIn(production), openIn(drill)]
+const real = openIn(production)
+const practice = openIn(drill)
 
 /** Production's node, behind a cluster.json with these fields. */
 async function terminal(t: Test, fields: object) {

@@ -28,7 +28,8 @@ async function example(name: string) {
   const { json } = await run(['init', '--example', '--json'], { workingDirectory: folder(name) })
   return { directory: path.join(root, name, '.countersign'), id: String(json.result['clusterId']) }
 }
-const [shop, bank] = [await example('shop'), await example('bank')]
+const shop = await example('shop')
+const bank = await example('bank')
 
 /** A user with an empty home folder. */
 function user(name: string) {

@@ -9,7 +9,8 @@ import { run } from './terminal.js'
 async function twoClusters(t: Test) {
   const workingDirectory = t.testdir()
   const home = { HOME: workingDirectory }
-  const [eu, us] = [await create('eu', 7100), await create('us', 8100)]
+  const eu = await create('eu', 7100)
+  const us = await create('us', 8100)
   async function create(name: string, basePort: number) {
     const words = ['init', '--example', '--dir', name, '--base-port', String(basePort)]
     await run(words, { workingDirectory })

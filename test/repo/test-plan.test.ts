@@ -9,7 +9,8 @@ const files = repositoryFiles().filter((file) => /^test\/.*\.test\.ts$/.test(fil
 const marked = (set: string): readonly string[] =>
   files.filter((file) => new RegExp(`^// *@${set}`, 'm').test(readRepositoryFile(file)))
 const inSet = (set?: string): readonly string[] => selectFiles(files, { words: [], set })
-const [all, quick] = [inSet('all'), inSet()]
+const all = inSet('all')
+const quick = inSet()
 
 await t.test(
   'each marked file runs in its set and by name, but not in the quick set',

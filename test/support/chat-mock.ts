@@ -38,7 +38,9 @@ export interface ChatMock {
 }
 
 export async function chatMock(): Promise<ChatMock> {
-  const [posted, refused, events] = [[] as Posted[], [] as string[], new EventEmitter()]
+  const posted = [] as Posted[]
+  const refused = [] as string[]
+  const events = new EventEmitter()
   const server = createServer((request, response) => {
     textOf(request)
       .then((body) => {

@@ -22,7 +22,8 @@ export async function* eventsOf({ body }: Response): AsyncGenerator<StreamEvent,
     const blocks = (rest + part).split('\n\n')
     rest = blocks.pop() ?? ''
     for (const block of blocks) {
-      const [id, data] = [/^id: (.*)$/m.exec(block)?.[1], /^data: (.*)$/m.exec(block)?.[1]]
+      const id = /^id: (.*)$/m.exec(block)?.[1]
+      const data = /^data: (.*)$/m.exec(block)?.[1]
       if (data !== undefined && !block.includes('event: position'))
         yield { id, data: JSON.parse(data) as StreamEvent['data'] }
     }

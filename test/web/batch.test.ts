@@ -42,7 +42,8 @@ await t.test('one click approves what is shown and ticked, and nothing else', as
   harness.carry(deployment('prod/shop', 'a'), ['bob', 'carol'])
   const [staging, production] = linked(harness)
   for (const id of [staging, production]) harness.approve('bob', id)
-  const [cart, unticked] = [setting(harness, 'cart'), setting(harness, 'mail')]
+  const cart = setting(harness, 'cart')
+  const unticked = setting(harness, 'mail')
   harness.analyse(cart)
   const standing = proposeStanding(harness, 'checkout')
   const { page, node } = await onPhone(t, harness, '/')
@@ -176,11 +177,9 @@ await t.test('a change that is linked only by its id is not signed with the othe
 await t.test('what moves while it is read is not signed, and the rest is', async (t) => {
   const harness = shop()
   const [staging, production] = linked(harness)
-  const [revised, nowLast, same] = [
-    setting(harness, 'cart'),
-    setting(harness, 'mail'),
-    setting(harness, 'stock'),
-  ]
+  const revised = setting(harness, 'cart')
+  const nowLast = setting(harness, 'mail')
+  const same = setting(harness, 'stock')
   const { page } = await onPhone(t, harness, '/review')
   await button(page, 'Sign: approve 4 of 4').waitFor()
   harness.revise(revised, { by: 'alice', title: 'Grow cart', set: { '/prod/cart/pool': 6000 } })

@@ -30,7 +30,8 @@ await t.test(
     await checks.getByText(/lint waits for linter since/).waitFor()
     await page.getByText('If no result comes, ask the owner of linter').waitFor()
 
-    const [text, link] = ['<img src=x onerror=alert(1)> a\u202eb', 'https://ci.example/runs/41']
+    const text = '<img src=x onerror=alert(1)> a\u202eb'
+    const link = 'https://ci.example/runs/41'
     const { contentDigest } = await change(changeId)
     const finding = '\nerror at /prod/shop/a: <b>too high</b>'
     const result = [

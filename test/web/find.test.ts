@@ -132,7 +132,8 @@ await t.test('the shortcut works before the closed search has reported that', as
 
 await t.test('filters stand in the address', async (t) => {
   const { page } = await pageHarnessOf(t, busyHarness().harness, '/changes?author=alice')
-  const [lower, set] = ['Lower the checkout timeout to 200 ms', 'Set the checkout timeout']
+  const lower = 'Lower the checkout timeout to 200 ms'
+  const set = 'Set the checkout timeout'
   await shows(page, 'Changes', [lower, 'Stop the payout job', set])
   await page.getByRole('searchbox').pressSequentially('checkout')
   await shows(page, 'Changes', [lower, set])

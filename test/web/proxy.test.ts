@@ -14,7 +14,8 @@ const documented = /```nginx\n([^`]+)```/.exec(readFileSync('docs/guides/web.md'
 
 /** Returns the address of the page. Nothing but `location` is served. */
 async function proxyTo(t: Test, url: string, location = documented): Promise<string> {
-  const [folder, port] = [t.testdir(), await reservePort()]
+  const folder = t.testdir()
+  const port = await reservePort()
   const kinds = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
   writeFileSync(
     path.join(folder, 'nginx.conf'),

@@ -9,7 +9,8 @@ const fake = statusView(new FakeNode().status(), { nowMs: 0, tickMs: 10 })
 const peer = fake.peers[0]!
 
 await t.test('another node is linked only where the link can lead to it', async (t) => {
-  const [local, remote] = ['http://127.0.0.1:7301/#/audit', 'https://ops.example/a/#/audit']
+  const local = 'http://127.0.0.1:7301/#/audit'
+  const remote = 'https://ops.example/a/#/audit'
   const cases = [
     ['http://127.0.0.1:7302/', local, 'http://127.0.0.1:7302/#/audit'],
     ['https://ops.example/b/', remote, 'https://ops.example/b/#/audit'],

@@ -63,7 +63,8 @@ await t.test('from a spike, one click to what changed and one to roll it back', 
     await page.locator('.connection').innerText(),
     /^checkout-errors is above its threshold\. /,
   )
-  const [errors, latency] = [page.getByRole('figure').first(), page.getByRole('figure').last()]
+  const errors = page.getByRole('figure').first()
+  const latency = page.getByRole('figure').last()
   t.match(
     await errors.innerText(),
     /threshold 0\.5\/s\. Went above it at [^]*node-1 has no samples before [^]*No samples from/,

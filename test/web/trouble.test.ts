@@ -95,7 +95,8 @@ await t.test('the first screen of a phone has the steps of status, and they work
 })
 
 await t.test('a rotation in stages asks to revoke only once all replicas have it', async (t) => {
-  const [at, next] = ['/prod/shop/DB_PASSWORD', 'Zx9q2LxT7wRz4KpC']
+  const at = '/prod/shop/DB_PASSWORD'
+  const next = 'Zx9q2LxT7wRz4KpC'
   const rule = {
     id: 'password',
     paths: [at],

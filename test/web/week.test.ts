@@ -27,7 +27,8 @@ const service = {
 await carry('propose', '--title=Add the shop', ...set(service))
 
 const erin = await browse(t, '/key')
-const [alice, bob] = [await withKey(t, 'alice'), await withKey(t, 'bob')]
+const alice = await withKey(t, 'alice')
+const bob = await withKey(t, 'bob')
 
 async function approve(changeId: string, approvers = [alice, bob]): Promise<string> {
   for (const approver of approvers) await changes.approve(approver, changeId)

@@ -225,7 +225,8 @@ await t.test('answers survive the wire', (t) => {
 await t.test('an emergency says on the wire whether it was ratified', (t) => {
   const harness = harnessWithEmergencies()
   const changeId = activeEmergency(harness)
-  const [change, list] = [changesMethods.get.response, changesMethods.list.response]
+  const change = changesMethods.get.response
+  const list = changesMethods.list.response
   for (const state of ['open', 'ratified']) {
     const view = harness.change(changeId)
     t.match(view.review, { state })

@@ -26,7 +26,8 @@ interface Healing {
 export function checkHealing({ tookMs, electionMs, starvedMs }: Healing): Check {
   const allowedMs = Math.min(givenUpMs, startMs + elections * electionMs + starvedMs)
   const holds = tookMs < allowedMs
-  const [took, allowed] = [tookMs.toFixed(0), allowedMs.toFixed(0)]
+  const took = tookMs.toFixed(0)
+  const allowed = allowedMs.toFixed(0)
   return {
     name: 'writes go on',
     holds,

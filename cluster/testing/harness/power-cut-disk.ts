@@ -83,7 +83,8 @@ export class PowerCutFiles implements Files {
         return bytes
       },
       readSmall: (position, length) => {
-        const [below, writes] = [file.readSmall(position, length), this.#writesTo(actual)]
+        const below = file.readSmall(position, length)
+        const writes = this.#writesTo(actual)
         const ends = writes.map((write) => write.position + write.bytes.length - position)
         const bytes = Buffer.alloc(Math.min(length, Math.max(below.length, ...ends)))
         bytes.set(below)
@@ -354,7 +355,8 @@ export function powerCutStateStore(below: StateStore): StateStore {
       yield* below.readChanged(after)
     },
     reader: () => {
-      const [reader, seen] = [below.reader(), waiting]
+      const reader = below.reader()
+      const seen = waiting
       return {
         get: (key) => {
           const batches = seen.map(({ writes }) => writes)

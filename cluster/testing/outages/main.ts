@@ -53,7 +53,8 @@ function readOptions() {
   const told = values.debian ? [] : stories.filter(isChosen)
   const harmful = harmfulChanges.filter(isChosen)
   const accidental = accidents.filter(isChosen)
-  const [count, everyMs] = [Number(values.harmless), Number(values['heartbeat-ms'])]
+  const count = Number(values.harmless)
+  const everyMs = Number(values['heartbeat-ms'])
   if (names !== undefined && [chosen, told, harmful, accidental].flat().length !== names.length)
     throw new Error('Unknown outage.')
   if (!(count >= 0 && count <= harmlessChanges.length && everyMs >= 1000 && everyMs <= 60_000)) {

@@ -44,7 +44,8 @@ export async function review(
   }
   const change = await waitForTrial(harness, String(proposed.result['changeId']))
   const seconds = (performance.now() - beganMs) / 1000
-  const [result, text] = [change.trials?.[0]?.results.at(-1), textOf(change)]
+  const result = change.trials?.[0]?.results.at(-1)
+  const text = textOf(change)
   if (result) await checkShown(harness, change)
   await run(harness, 'withdraw', change.changeId, '--as=alice')
   if (!result) return { verdict: 'not tried', text: await service.machine.readOutput() }
@@ -97,7 +98,8 @@ function verdictOf(outcome: string, text: string): Verdict {
 
 /** Returns the numbers of the lines from the first difference to the last. A removal counts at the next line. */
 function editedLines(before: string, after: string): readonly number[] {
-  const [old, lines] = [before.split('\n'), after.split('\n')]
+  const old = before.split('\n')
+  const lines = after.split('\n')
   const first = lines.findIndex((line, at) => line !== old[at])
   const last = lines.findLastIndex((line, at) => line !== old[at + old.length - lines.length])
   return Array.from({ length: Math.max(1, last - first + 1) }, (_, n) => first + n + 1)

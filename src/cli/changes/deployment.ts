@@ -39,7 +39,8 @@ export async function readDeployment(
   }
   const git = gitIn(folder, variables)
   const isShallow = (await git.run(['rev-parse', '--is-shallow-repository'])).trim() === 'true'
-  const [from, to] = [await commitOf(git, first), await commitOf(git, second)]
+  const from = await commitOf(git, first)
+  const to = await commitOf(git, second)
   const features = await featuresOfRange(git, { from, to })
   if (features.files === 0)
     throw badInput(`${first} and ${second} have the same files. There is nothing to deploy.`)

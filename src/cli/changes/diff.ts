@@ -80,7 +80,8 @@ const shownMax = 1000
 /** Shows how the values of two environments differ. Without `other`, the rules name the other side. */
 async function diffEnvironments(session: Session, first: string, other?: string): Promise<void> {
   const { output } = session
-  const [one, two] = [prefixOf(first), other === undefined ? undefined : prefixOf(other)]
+  const one = prefixOf(first)
+  const two = other === undefined ? undefined : prefixOf(other)
   const client = await session.client()
   const { from, to } =
     two === undefined ? environmentsOf(await readPolicies(client), one) : { to: one, from: two }

@@ -23,7 +23,8 @@ export async function foresee(
   { message, preview }: ComposedChange,
 ): Promise<Preview | undefined> {
   if (preview !== undefined) return preview
-  const [client, { signer }] = [await session.client(), await session.signer()]
+  const client = await session.client()
+  const { signer } = await session.signer()
   if (session.isDryRun) return previewMessage(client, message, signer)
   if (signer.description !== undefined) return undefined
   return previewMessage(client, message, signer).catch(ignoreFailure)

@@ -206,7 +206,8 @@ const ownRefusals: ReadonlySet<ErrorCode> = new Set([
 async function checkSecond(session: Session, request: ChangeRequest): Promise<void> {
   // Composing may need a touch of a hardware key.
   if ((await session.signer()).signer.description !== undefined) return
-  const [client, author] = [await session.client(), await ratingAuthor(session)]
+  const client = await session.client()
+  const author = await ratingAuthor(session)
   const composed = await composeRoutine(client, request, author).catch(ignoreFailure)
   // A standing approval that nearly covers it may ask for the link.
   if (composed === undefined || composed.remarks.length > 0) return

@@ -70,7 +70,8 @@ export async function proposeAfterRewrites(
   planFor: (places: readonly string[]) => Promise<RewritePlan>,
 ): Promise<readonly Awaited[]> {
   const client = await session.client()
-  const [author, { signer }] = [await ratingAuthor(session), await session.signer()]
+  const author = await ratingAuthor(session)
+  const { signer } = await session.signer()
   const compose = (earlier: readonly Hex16[] = []): Promise<ComposedChange> =>
     composeChange(client, afterRewrites(request, earlier), author)
   const { result } = await previewMessage(client, (await compose()).message, signer)

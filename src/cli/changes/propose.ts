@@ -245,7 +245,8 @@ async function extending(
   }
   const client = await session.client()
   const { change, opened } = await readChange(session, client, text, { showsDiff: false })
-  const [{ end }, id] = [change, shortId(change.changeId)]
+  const { end } = change
+  const id = shortId(change.changeId)
   if (end?.state === 'running') {
     // Whether it needs stages is decided when it is composed.
     const { isUnstaged: _isUnstaged, ...same } = await requestOfExtension(client, {

@@ -97,7 +97,8 @@ async function proposeParts(
   redaction: ChangeRequest,
   options: Options,
 ): Promise<readonly Awaited[]> {
-  const [client, { clusterId }] = [await session.client(), await session.cluster()]
+  const client = await session.client()
+  const { clusterId } = await session.cluster()
   const author = await ratingAuthor(session)
   const needed = await findNeeded(session, redaction)
   const replacement = await readReplacement(session, change, options)
@@ -126,7 +127,8 @@ async function proposeParts(
 
 /** Returns the paths at which readers still need the change. Any other refusal comes now, before a first part is signed. */
 async function findNeeded(session: Session, redaction: ChangeRequest): Promise<readonly string[]> {
-  const [client, { signer }] = [await session.client(), await session.signer()]
+  const client = await session.client()
+  const { signer } = await session.signer()
   const { message } = await composeChange(client, redaction, await ratingAuthor(session))
   const { result } = await previewMessage(client, message, signer)
   if (result.kind !== 'refused') return []

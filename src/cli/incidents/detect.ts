@@ -24,7 +24,8 @@ interface Options {
 }
 
 /** Samples plotted around an alert: enough to show the baseline. */
-const [samplesBefore, samplesAfter] = [45, 15]
+const samplesBefore = 45
+const samplesAfter = 15
 
 export function define(command: Command, open: OpenSession): void {
   command

@@ -213,14 +213,18 @@ function htmlTable(head: readonly string[], rows: readonly (readonly string[])[]
   return `<table><tr><th>${head.join('<th>')}\n${lines.join('\n')}\n</table>`
 }
 
-const [width, height, margin] = [720, 160, 24]
+const width = 720
+const height = 160
+const margin = 24
 
 /** Plots one source as SVG, with a vertical line for each mark in its time range. */
 function plot({ id, samples }: EvidenceSource, unit: string, marks: Marks): string {
   const times = samples.map(({ at }) => at)
   const values = samples.map(({ value }) => value)
-  const [first, last] = [minOf(times), maxOf(times)]
-  const [least, most] = [minOf(values), maxOf(values)]
+  const first = minOf(times)
+  const last = maxOf(times)
+  const least = minOf(values)
+  const most = maxOf(values)
   const x = (at: number): string =>
     (margin + ((at - first) / (last - first || 1)) * (width - 2 * margin)).toFixed(1)
   const y = (value: number): string =>

@@ -113,7 +113,8 @@ export class Roster {
         return `Several keys claim to be ${id}: ${rivals.map(({ code }) => code).join(', ')}.`
     }
     for (const kind of ['person', 'node'] as const) {
-      const [wanted, ids] = [this.#expected[kind], this.#idsOf(kind)]
+      const wanted = this.#expected[kind]
+      const ids = this.#idsOf(kind)
       if (typeof wanted === 'number' && ids.length > wanted) {
         return `More than ${wanted} ${plural[kind]} have joined: ${ids.join(', ')}.`
       }
@@ -123,7 +124,8 @@ export class Roster {
 
   missing(): string[] {
     return (['person', 'node'] as const).flatMap((kind) => {
-      const [wanted = 1, ids] = [this.#expected[kind], this.#idsOf(kind)]
+      const wanted = this.#expected[kind] ?? 1
+      const ids = this.#idsOf(kind)
       if (typeof wanted !== 'number') return [...wanted.keys()].filter((id) => !ids.includes(id))
       const more = wanted - ids.length
       return more > 0 ? [counted(more, kind, plural[kind])] : []

@@ -199,7 +199,8 @@ export function proposesSettings(rules: RuleSettings): boolean {
 }
 
 function overlap(one: string, other: string): boolean {
-  const [a, b] = [parseGlob(one), parseGlob(other)]
+  const a = parseGlob(one)
+  const b = parseGlob(other)
   return a !== null && b !== null && globsOverlap(a, b)
 }
 

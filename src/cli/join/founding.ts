@@ -150,7 +150,8 @@ async function ownNodeRequest(
   if (!(await exists(file))) await makeNodeKeys(session, options)
   const self = decodeArrival({ node: await readDocument(file) })
   if (self.kind !== 'node') throw new Error('the request of a node was read as that of a person')
-  const [made, listen] = [endpointsText(self.request.place), self.request.listen]
+  const made = endpointsText(self.request.place)
+  const listen = self.request.listen
   if (made === endpointsText(place) && listen === options.listen) return self
   throw usage(
     `The keys in ${folder} were made for --node ${made}${listen === undefined ? '' : ` --listen ${listen}`}.`,

@@ -82,7 +82,8 @@ async function ownNode(
   if (!(await exists(file))) await makeNodeKeys(session, options)
   const document = (await readDocument(file)) as JsonObject
   const request = decodeNodeRequest(document, file)
-  const [made, { listen }] = [endpointsText(request.place), request]
+  const made = endpointsText(request.place)
+  const { listen } = request
   if (made === endpointsText(place) && listen === options.listen)
     return { folder, document, request }
   throw usage(

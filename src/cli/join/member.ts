@@ -300,7 +300,8 @@ interface Joined {
 }
 
 /** The names are those of the snippets in cluster/pipelines/. */
-const [secretName, usualFolder] = ['PIPELINE_KEY', 'deploy/countersign']
+const secretName = 'PIPELINE_KEY'
+const usualFolder = 'deploy/countersign'
 
 /** What the operator of a pipeline, an AI agent or a service does once it has joined. */
 function programSteps(

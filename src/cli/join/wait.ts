@@ -112,7 +112,8 @@ class Wait<Outcome> {
       if (outcome !== undefined) return outcome
       if (open !== undefined) {
         this.#changeId = open.changeId
-        const [author, id] = [escapeLine(open.author), escapeLine(shortId(open.changeId))]
+        const author = escapeLine(open.author)
+        const id = escapeLine(shortId(open.changeId))
         this.#say(`${author} proposed it as change ${id}. Waiting until it is active ...`)
         return undefined
       }

@@ -33,7 +33,8 @@ function breaksOf(
   mayBreak: (at: number) => boolean,
 ): readonly number[] {
   const breaks: number[] = []
-  let [at, width] = [0, 0]
+  let at = 0
+  let width = 0
   let last: { readonly at: number; readonly width: number } | undefined
   for (const character of text) {
     const needed = widthOf(character)

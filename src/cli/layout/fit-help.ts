@@ -86,7 +86,8 @@ function paragraphsOf(text: string): string[] {
 
 function continues(before: string, line: string): boolean {
   if (before === '' || line === '' || example.test(line) || listItem.test(line)) return false
-  const [indentBefore, indent] = [before.search(/[^ ]/), line.search(/[^ ]/)]
+  const indentBefore = before.search(/[^ ]/)
+  const indent = line.search(/[^ ]/)
   if (before.endsWith(':')) return indent === 0 && /^[a-z]/.test(line)
   return (
     !before.endsWith('.') && !example.test(before) && (indentBefore === 0 || indent > indentBefore)

@@ -13,7 +13,8 @@ export interface Piece {
 /** Splits a line into words. A colour code between spaces is attached to the next word. */
 export function wordsOf(line: string): Piece[] {
   const words: Piece[] = []
-  let [gap, codes] = [0, '']
+  let gap = 0
+  let codes = ''
   for (const [, blanks = '', text = ''] of line.matchAll(/( *)([^ ]+|$)/g)) {
     gap += blanks.length
     codes += text

@@ -11,7 +11,8 @@ export function wrap(line: string, columns: number, hang?: number): string[] {
 export function fill(pieces: readonly Piece[], columns: number, hang: number): string[] {
   const lines: string[] = []
   const indentMin = Math.min(hang, (pieces[0]?.gap ?? 0) + 2)
-  let [line, width] = ['', 0]
+  let line = ''
+  let width = 0
   for (const { gap, text } of pieces) {
     const needed = widthOf(text)
     // A key or path that fits on no line stays next to its label.

@@ -70,7 +70,8 @@ function variantNow(use: string): string {
 
 /** Joining the three parts as strings would copy a large chunk once more, into V8's heap. */
 function readAsFunction(file: string): Buffer {
-  const [head, tail] = ['(function (exports, require, module, __filename, __dirname) {\n', '\n})']
+  const head = '(function (exports, require, module, __filename, __dirname) {\n'
+  const tail = '\n})'
   const descriptor = openSync(file, 'r')
   try {
     const end = head.length + fstatSync(descriptor).size

@@ -63,7 +63,8 @@ function wordsOf(text: string): string[] {
 
 /** Expands `*` in the last part of a path. */
 function filesOf(pattern: string): string[] {
-  const [folder, name] = [path.dirname(pattern), path.basename(pattern)]
+  const folder = path.dirname(pattern)
+  const name = path.basename(pattern)
   if (!name.includes('*')) return [pattern]
   const wanted = new RegExp(`^${name.replace(/[^\w*]/g, '\\$&').replaceAll('*', '.*')}$`)
   try {

@@ -40,7 +40,8 @@ const edits = {
     remark: 'The id cannot change, because signatures refer to it.',
     edit(person, name, _found, options) {
       const { id, accounts = [] } = person
-      const [added, removed] = [readAccounts(options.account), readAccounts(options.removeAccount)]
+      const added = readAccounts(options.account)
+      const removed = readAccounts(options.removeAccount)
       const unknown = removed.find((account) => !accounts.includes(account))
       if (unknown !== undefined) throw badInput(`${id} does not have the account ${unknown}.`)
       const both = added.find((account) => removed.includes(account))

@@ -54,7 +54,8 @@ async function findStopped(
   session: Session,
   { changeId, after, losers }: Removal,
 ): Promise<readonly DueStanding[]> {
-  const [client, { genesis }] = [await session.client(), await session.cluster()]
+  const client = await session.client()
+  const { genesis } = await session.cluster()
   const due: DueStanding[] = []
   for (const view of await findStoppedStanding(client, genesis, { after, losers })) {
     const why = `Change ${shortId(changeId)} would stop the standing approval ${escapeLine(view.name)}.`

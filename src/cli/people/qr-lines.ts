@@ -3,7 +3,8 @@ import { encode } from 'uqr'
 /** The largest QR code holds 2,953 bytes. */
 const bytesMax = 2953
 /** Black on bright white, because scanners expect dark on light whatever the terminal's theme is. */
-const [blackOnWhite, reset] = ['\u001b[30;107m', '\u001b[0m']
+const blackOnWhite = '\u001b[30;107m'
+const reset = '\u001b[0m'
 
 /** Draws two rows of the code in each line. Returns a hint instead if the code does not fit. */
 export function qrLines(text: string, columns: number, hasColours: boolean): readonly string[] {

@@ -245,7 +245,8 @@ const none = '(none)'
 function writeLines({ path, before, after }: WriteDifference, style: Style): string[] {
   const name = escapeLine(path)
   if (after === undefined) return [`  ${name}: no longer changed`]
-  const [was, is] = [before && writtenLine(before), writtenLine(after)]
+  const was = before && writtenLine(before)
+  const is = writtenLine(after)
   if (was === undefined && isContent(after) && hasFields(after)) {
     return [`  ${name}:`, ...marked(linesOf(after), '+', style.green)]
   }

@@ -59,7 +59,8 @@ async function readReplaced(
   paths: readonly string[],
   { like, promote = [] }: SealOptions,
 ): Promise<ReadonlyMap<string, WrittenContent | undefined>> {
-  const [client, { clusterId }] = [await session.client(), await session.cluster()]
+  const client = await session.client()
+  const { clusterId } = await session.cluster()
   const replaced = new Map<string, WrittenContent | undefined>()
   for (const given of promote) {
     const { candidates } = await findPromotable(client, clusterId, given)

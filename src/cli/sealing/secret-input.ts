@@ -60,7 +60,10 @@ export class SecretInput {
     const isOpen = sequence !== '' && /^(O|\[[\d;]{0,16})?$/.test(sequence.slice(1))
     this.#sequence = isOpen ? sequence : ''
     if (sequence === pasteStart) this.#isInPaste = true
-    if (sequence === pasteEnd) [this.#isInPaste, this.#isAfterPaste] = [false, true]
+    if (sequence === pasteEnd) {
+      this.#isInPaste = false
+      this.#isAfterPaste = true
+    }
     // Other sequences are keys such as the arrows. A letter after the Escape key is an ordinary one.
     return isOpen || sequence.length > 2
   }

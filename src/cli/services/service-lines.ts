@@ -77,7 +77,8 @@ function factLines(service: ServiceDetail, cell: ServiceCell, output: Shown, now
 
 function renewalLines({ switches }: ServiceCell, nowMs: number): Lines {
   return switches.map((one) => {
-    const [name, warning] = [escapeLine(one.name), switchWarning(one, nowMs)]
+    const name = escapeLine(one.name)
+    const warning = switchWarning(one, nowMs)
     return (
       warning !== undefined &&
       fact('warning', `${name} ${warning}. To renew it: ${renewalCommand(name)}`)

@@ -37,7 +37,8 @@ export async function proposeImport(
 ): Promise<ImportPlan> {
   const { output } = session
   const { request, terms } = task
-  const [access, reporter] = [accessOf(session), importReporter(session)]
+  const access = accessOf(session)
+  const reporter = importReporter(session)
   const ready = await prepareImport(access, reporter, task)
   const { plan, prepared, quota, needed } = ready
   const { overtaken } = plan

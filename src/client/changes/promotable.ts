@@ -168,7 +168,8 @@ async function fromPlace(
   const paths = [...targets.keys(), ...sealed]
   const latest = [...sources.values()].reduce((most, one) => Math.max(most, one.modRevision), 0)
   const doubtAt = async (path: Path): Promise<PromotionCandidate['doubt']> => {
-    const [source, { before, modRevision = 0 } = {}] = [sources.get(path), targets.get(path)]
+    const source = sources.get(path)
+    const { before, modRevision = 0 } = targets.get(path) ?? {}
     if (source === undefined) return 'only-target'
     if (path === to) return undefined
     // Two secrets are not among the differences.
@@ -190,7 +191,8 @@ async function fromPlace(
   )) {
     const { path } = promotion
     if (!path.startsWith(to)) continue
-    const [before, after] = [targets.get(path)?.before, sources.get(path)?.content]
+    const before = targets.get(path)?.before
+    const after = sources.get(path)?.content
     candidates.push({
       ...promotion,
       before,

@@ -206,7 +206,8 @@ export class ReplicaSource {
   #newFeed(): Feed {
     const { options, role, prefixes, reader, kept, upstreams, trust } = this.#parts
     const { startWithinMs: deadlineMs = usualStartMs } = options
-    const [{ client }, { signal }] = [this.#opened, this.#stop]
+    const { client } = this.#opened
+    const { signal } = this.#stop
     const { prefix, within } = rangeOf(prefixes)
     const mode =
       this.reporter || role.supervised?.isUnnamed ? undefined : fitReadMode(this.#readMode())

@@ -50,7 +50,8 @@ export class Provider {
     { nonce = oidc.randomNonce(), isScopeRefused = false }: LoginWishes = {},
   ): Promise<LoginStart & { readonly url: string }> {
     const { metadata } = await this.#discover()
-    const [state, verifier] = [oidc.randomState(), oidc.randomPKCECodeVerifier()]
+    const state = oidc.randomState()
+    const verifier = oidc.randomPKCECodeVerifier()
     const claims = { email: null, email_verified: null, [groupsClaimOf(this.login)]: null }
     // Some providers send groups only for this scope, and others refuse a scope that they do not know.
     const asksGroups = !isScopeRefused && metadata.scopes_supported?.includes('groups') === true

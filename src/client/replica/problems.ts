@@ -134,7 +134,8 @@ export function noticesOf(
 }
 
 function heldError({ changeId, revision, fault, unproven }: HeldChange): CountersignError {
-  const [id, cause] = [shortId(changeId), causeOf(fault)]
+  const id = shortId(changeId)
+  const cause = causeOf(fault)
   const why = whyOf(fault.error)
   const unset =
     unproven === undefined
@@ -171,7 +172,8 @@ function correctionOf(fault: ValueFault): string {
 
 /** The value may be right, and the replica's identity or template wrong. */
 function adviceOf(fault: ValueFault): string | undefined {
-  const [cause, { next }] = [causeOf(fault), fault.error.details]
+  const cause = causeOf(fault)
+  const { next } = fault.error.details
   if (cause === 'CANNOT_OPEN') return 'If the service has got a new identity, restart it.'
   return cause === 'INPUT_INVALID' && typeof next === 'string' ? next : undefined
 }

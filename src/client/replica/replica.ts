@@ -234,7 +234,8 @@ export class Replica {
   #newAttempts(program: Program): ComparisonAttempts | undefined {
     const { askOrder: ask, ledger } = this.#options
     if (ask === undefined || ledger === undefined) return undefined
-    const [clock, range] = [this.#clock, this.#options]
+    const clock = this.#clock
+    const range = this.#options
     return new ComparisonAttempts({
       program,
       ask,
@@ -308,7 +309,8 @@ export class Replica {
   /** A new snapshot goes to the program before anything that it has rejected is tried again, so no emergency waits for that. */
   #inquire(program: Program, mayRetry: boolean): Inquiry {
     const { ledger, isBlind = false } = this.#options
-    const [last, nowMs] = [this.#inquiry, this.#clock.now()]
+    const last = this.#inquiry
+    const nowMs = this.#clock.now()
     const isSame = last !== undefined && last.snapshot === this.#snapshot
     if (isSame && !(mayRetry && this.#retries.take(nowMs))) return last
     if (!isSame) this.#retries.restart(nowMs)

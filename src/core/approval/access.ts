@@ -175,7 +175,8 @@ function readableBy(register: AccessRegister, readers: Readers, id: Id): readonl
 
 function notCoveredBy(outer: readonly Glob[], globs: readonly Glob[]): readonly Glob[] {
   if (outer === globs) return []
-  const [covering, parsed] = [parsedGlobs(outer), parsedGlobs(globs)]
+  const covering = parsedGlobs(outer)
+  const parsed = parsedGlobs(globs)
   return globs.filter((_, at) => !covering.some((one) => globCovers(one, parsed[at] ?? [])))
 }
 

@@ -59,7 +59,8 @@ export function isWithin(prefixes: readonly string[] | undefined, place: string)
 
 /** This is true of a service's prefix before and after a rename. */
 export function differInOneName(one: string, other: string): boolean {
-  const [names, others] = [one.split('/'), other.split('/')]
+  const names = one.split('/')
+  const others = other.split('/')
   return (
     names.length === others.length && names.filter((name, at) => name !== others[at]).length === 1
   )

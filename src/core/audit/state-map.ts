@@ -129,7 +129,8 @@ export class StateMap {
       return { bitmap: step.bitmap, siblings }
     })
     if (end === null) return { levels }
-    const [there, recordHash] = [end.slice(0, hashBytes), end.slice(hashBytes)]
+    const there = end.slice(0, hashBytes)
+    const recordHash = end.slice(hashBytes)
     return { levels, found: { keyHash: copyUnpooled(there), recordHash: copyUnpooled(recordHash) } }
   }
 

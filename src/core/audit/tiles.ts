@@ -55,7 +55,8 @@ export function tilesToWrite(before: bigint, after: bigint): readonly Tile[] {
   if (before < 0n || before > after || !isUint64(after)) throw new RangeError('a log only grows')
   const tiles: Tile[] = []
   for (let level = 0; level < levelsOfUint64; level++) {
-    const [from, to] = [hashesAt(level, before), hashesAt(level, after)]
+    const from = hashesAt(level, before)
+    const to = hashesAt(level, after)
     if (from === to) break
     for (let index = from / BigInt(tileWidthMax); ; index++) {
       const tile = tileAt(level, index, after)

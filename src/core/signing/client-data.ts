@@ -21,7 +21,8 @@ export function readClientData(text: string, origins: readonly string[]): Parsed
   if (members === null) {
     return malformed('the browser or password manager wrote client data that is not plain JSON')
   }
-  const [challenge, origin] = [members.get('challenge'), members.get('origin')]
+  const challenge = members.get('challenge')
+  const origin = members.get('origin')
   if (members.get('type') !== 'webauthn.get' || typeof challenge !== 'string') {
     return malformed('its client data is not that of a WebAuthn assertion')
   }

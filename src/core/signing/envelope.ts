@@ -207,7 +207,8 @@ export function jointToJson({ type, body, signatures }: JointEnvelope): JsonObje
 /** The strict inverse of {@link jointToJson}. */
 export function jointFromJson(json: Json): Parsed<JointEnvelope> {
   const outer = matchMembers(json, ['payload', 'payloadType', 'signatures'])
-  const [type, body] = [outer?.['payloadType'], decodeBase64Field(outer?.['payload'])]
+  const type = outer?.['payloadType']
+  const body = decodeBase64Field(outer?.['payload'])
   const list = outer?.['signatures']
   if (typeof type !== 'string' || body === null || !Array.isArray(list)) {
     return malformed('it is no DSSE envelope')
@@ -215,7 +216,8 @@ export function jointFromJson(json: Json): Parsed<JointEnvelope> {
   const signatures: JointSignature[] = []
   for (const each of list as readonly Json[]) {
     const inner = matchMembers(each, ['keyid', 'sig'])
-    const [keyId, signature] = [inner?.['keyid'], decodeBase64Field(inner?.['sig'])]
+    const keyId = inner?.['keyid']
+    const signature = decodeBase64Field(inner?.['sig'])
     const isKey = typeof keyId === 'string' && fromHex(keyId)?.length === 32
     if (!isKey || signature === null || !isSignatureLength(signature.length)) {
       return malformed('one of its signatures has another form')

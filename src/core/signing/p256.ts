@@ -52,7 +52,8 @@ export function verifyP256(spki: Uint8Array, message: Uint8Array, signature: Uin
  * and `s` are unsigned and big-endian, of any length. Returns null if they are out of range.
  */
 export function encodeP256Signature(r: Uint8Array, s: Uint8Array): Uint8Array | null {
-  const [first, second] = [toBigInt(r), toBigInt(s)]
+  const first = toBigInt(r)
+  const second = toBigInt(s)
   if (first === 0n || first >= order || second === 0n || second >= order) return null
   const low = second > order / 2n ? order - second : second
   const hex = [first, low].map((each) => each.toString(16).padStart(2 * numberBytes, '0'))
@@ -61,7 +62,8 @@ export function encodeP256Signature(r: Uint8Array, s: Uint8Array): Uint8Array | 
 
 /** Like {@link encodeP256Signature}, from WebAuthn's `SEQUENCE { INTEGER r, INTEGER s }`. Every length fits one byte. */
 export function p256SignatureFromDer(der: Uint8Array): Uint8Array | null {
-  const [sequence, integer] = [0x30, 0x02]
+  const sequence = 0x30
+  const integer = 0x02
   if (der[0] !== sequence || der[1] !== der.length - 2 || der[2] !== integer) return null
   const sAt = 4 + (der[3] ?? 0)
   if (der[sAt] !== integer || der[sAt + 1] !== der.length - sAt - 2) return null

@@ -156,7 +156,8 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
       : change.standing === undefined
         ? 'quorum'
         : 'standing'
-  const [end, extended] = [planEnd(context, body), findExtended(state, body)]
+  const end = planEnd(context, body)
+  const extended = findExtended(state, body)
   const overTemporary = extended ? [] : findTemporaryUnder(state, body)
   const suspended = findUnseenSuspension(state, change, counted)
   const asksRisk = terms.asksRisk && !change.isChoice

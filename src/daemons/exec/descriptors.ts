@@ -9,7 +9,8 @@ export function findInheritedDescriptors(): readonly number[] {
   const open = readdirSync('/proc/self/fd').map(Number)
   const ofLoops = open.filter((one) => /^anon_inode:\[(event|io_uring)/.test(targetOf(one)))
   // Node's event loops have taken the first free numbers. What it has inherited above them stays open by itself.
-  const [first, last] = [minOf(ofLoops), maxOf(ofLoops)]
+  const first = minOf(ofLoops)
+  const last = maxOf(ofLoops)
   const early = open.filter((one) => one > 2 && one < last && targetOf(one) !== '')
   const isOwnPipe = (one: number): boolean =>
     one > first &&

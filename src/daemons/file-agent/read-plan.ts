@@ -381,7 +381,8 @@ function enginePlanOf(
       `Name the file that your deployment engine reads, or leave ${stray} out.`,
     )
   }
-  const [given, repeat] = [fields.textOrNone('engine'), fields.textOrNone('repeat')]
+  const given = fields.textOrNone('engine')
+  const repeat = fields.textOrNone('repeat')
   const name = engineNames.find((one) => one === given)
   if (name !== given) throw badInput(`release.engine must be one of ${engineNames.join(', ')}.`)
   if (name === 'helm' && (reload === undefined || repeat !== undefined)) {

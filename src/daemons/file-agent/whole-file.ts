@@ -97,7 +97,8 @@ function descend(
   place: readonly (string | number)[],
   values: TemplateValues,
 ): { readonly path: string; readonly depth: number } {
-  let [path, depth] = [from.replace(/\/$/, ''), 0]
+  let path = from.replace(/\/$/, '')
+  let depth = 0
   while ((!values.has(path) || isEmptyMapping(values.get(path))) && depth < place.length)
     path = pathOfName(path, String(place[depth++]))
   return { path, depth }

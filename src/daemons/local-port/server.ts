@@ -147,7 +147,8 @@ function ownValues(prefixes: readonly string[], values: Values, opened: OpenedVa
 }
 
 function requireToken(server: FastifyInstance, token: string): void {
-  const [whole, ofStream] = [Buffer.from(token), Buffer.from(sha256OfText(token))]
+  const whole = Buffer.from(token)
+  const ofStream = Buffer.from(sha256OfText(token))
   const is = (expected: Buffer, given: unknown): boolean => {
     const bytes = Buffer.from(typeof given === 'string' ? given : '')
     return bytes.length === expected.length && timingSafeEqual(bytes, expected)

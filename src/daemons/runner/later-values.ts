@@ -72,7 +72,8 @@ export async function readLaterValues(
     !replaced.returning.every(([path]) => isDeepStrictEqual(repeated.get(path), active.get(path)))
   )
     return later
-  const [values, afterOwnEnd] = [after(certain), after([...certain, replaced])]
+  const values = after(certain)
+  const afterOwnEnd = after([...certain, replaced])
   return [
     ...later.slice(0, certain.length),
     { when: 'after its own end', isCertain: true, values, afterOwnEnd },

@@ -25,7 +25,8 @@ export function locate(
   if (atLine !== undefined) return atLine
   const at = namedPath(message, written)
   if (at === undefined) return undefined
-  const [before, after] = [active?.get(at), texts.get(at)]
+  const before = active?.get(at)
+  const after = texts.get(at)
   const line = typeof before === 'string' && after ? editedLine(message, before, after) : undefined
   return line === undefined ? { path: at } : { path: at, line }
 }
@@ -68,7 +69,8 @@ function inIncludedText(
 
 /** Returns the only new line of a text, or else the one new line that has the most words of the message. */
 function editedLine(message: string, before: string, after: string): number | undefined {
-  const [known, said] = [new Set(before.split('\n')), wordsOf(message)]
+  const known = new Set(before.split('\n'))
+  const said = wordsOf(message)
   const [best, second] = after
     .split('\n')
     .flatMap((text, at) =>

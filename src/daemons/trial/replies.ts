@@ -18,7 +18,8 @@ export function compareReplies(
     const [usual, ...others] = active.flatMap((replies) => replies[at] ?? [])
     if (usual === undefined || others.some(({ status }) => status !== usual.status)) return []
     const { request, status, severity } = reply
-    const [now, before] = [bodyOf(reply), bodyOf(usual)]
+    const now = bodyOf(reply)
+    const before = bodyOf(usual)
     if (status !== usual.status) {
       const quote =
         now === '' || now === before || now.startsWith('<') ? '' : `: ${excerpt(now, 0)}`
@@ -38,7 +39,8 @@ export function compareReplies(
 }
 
 function excerpt(text: string, at: number): string {
-  const [from, to] = [Math.max(0, at - 30), at + 80]
+  const from = Math.max(0, at - 30)
+  const to = at + 80
   const part = Buffer.from(text.slice(from, to)).toString()
   return `"${from > 0 ? '...' : ''}${part}${to < text.length ? '...' : ''}"`
 }

@@ -48,7 +48,8 @@ export function needText(rule: Rule, tier: Tier | undefined, kind: ChangeKind = 
       : (['low', linesAt(rule, 'low')] as const)
   const groups = [...new Set([...shown, ...other].map(({ group }) => group))]
   const parts = groups.map((group) => {
-    const [count, otherwise] = [countOf(shown, group), countOf(other, group)]
+    const count = countOf(shown, group)
+    const otherwise = countOf(other, group)
     const beside = count === otherwise ? '' : ` (${otherwise} at ${otherTier} risk)`
     return `${count} of ${escapeLine(group)}${beside}`
   })

@@ -117,7 +117,8 @@ export function checkAdvice(changeId: string, checks: readonly ShownCheck[]): re
   const id = shortId(changeId)
   const services = (state: ShownCheck['state']): string =>
     servicesText([...new Set(checks.flatMap((check) => (check.state === state ? check.by : [])))])
-  const [failed, waiting] = [services('failed'), services('waiting')]
+  const failed = services('failed')
+  const waiting = services('waiting')
   return [
     ...(failed === ''
       ? []

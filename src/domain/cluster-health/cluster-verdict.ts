@@ -147,7 +147,8 @@ function findOutage(
     return reason('joining', `${nodeId} is not a member yet.`, detail)
   }
   const missing = voters.filter((id) => away.includes(id))
-  const [up, needed] = [voters.length - missing.length, majorityOf(voters.length)]
+  const up = voters.length - missing.length
+  const needed = majorityOf(voters.length)
   if (up < needed) {
     const text = `No majority: ${up} of ${voters.length} nodes in contact, ${needed} needed.`
     const which =

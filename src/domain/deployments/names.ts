@@ -44,7 +44,8 @@ export function deploymentAt(path: Path): DeploymentKey | null {
   if (!path.startsWith(deploymentsPrefix)) return null
   const rest = path.slice(deploymentsPrefix.length)
   const cut = rest.lastIndexOf('/')
-  const [target, last] = [rest.slice(0, Math.max(cut, 0)), rest.slice(cut + 1)]
+  const target = rest.slice(0, Math.max(cut, 0))
+  const last = rest.slice(cut + 1)
   if (!last.startsWith(digestSegmentStart)) return null
   const digest = last.replace('-', ':')
   return isTarget(target) && isDigest(digest) ? { target, digest } : null
@@ -73,7 +74,8 @@ export function readReference(text: string): ImageReference {
   if (isDigest(text)) return { kind: 'digest', name: null, digest: text }
   const at = text.indexOf('@')
   if (at < 0) return { kind: /^sha\d+:/i.test(text) || !isImageName(text) ? 'malformed' : 'tag' }
-  const [name, digest] = [text.slice(0, at), text.slice(at + 1)]
+  const name = text.slice(0, at)
+  const digest = text.slice(at + 1)
   const isValid = isImageName(name) && isDigest(digest)
   return isValid ? { kind: 'digest', name, digest } : { kind: 'malformed' }
 }

@@ -25,7 +25,8 @@ export function compareContents(
   before: WrittenContent | undefined,
   after: WrittenContent | undefined,
 ): ContentDifference {
-  const [was, is] = [valueIn(before), valueIn(after)]
+  const was = valueIn(before)
+  const is = valueIn(after)
   if (was === undefined || is === undefined) {
     return { form: 'value', remarks: [], ...compareLines(linesOf(before), linesOf(after)) }
   }
@@ -72,7 +73,8 @@ function compareTexts(before: string, after: string): ContentDifference {
 }
 
 function remarksOn(before: string, after: string): readonly string[] {
-  const [had, has] = [before.endsWith('\n'), after.endsWith('\n')]
+  const had = before.endsWith('\n')
+  const has = after.endsWith('\n')
   const isOtherEnd =
     before.includes('\n') &&
     after.includes('\n') &&

@@ -59,9 +59,11 @@ export function markLines<Line extends ComparedLine>(
     after.map(({ key }) => key),
   )
   const lines: MarkedLine<Line>[] = []
-  let [i, j] = [0, 0]
+  let i = 0
+  let j = 0
   while (i < before.length || j < after.length) {
-    const [fromI, fromJ] = [i, j]
+    const fromI = i
+    const fromJ = j
     while (i < before.length && common.before[i] !== true) i += 1
     while (j < after.length && common.after[j] !== true) j += 1
     if (i > fromI || j > fromJ) {
@@ -83,7 +85,8 @@ function changed<Line extends ComparedLine>(
   const twins = twinsIn(removed, added)
   const split = ({ text, escape }: Line): readonly string[] =>
     wordsIn(escape(text, unseenIn(text, twins)))
-  const [was, is] = [removed.map(split), added.map(split)]
+  const was = removed.map(split)
+  const is = added.map(split)
   const common = commonItems(was.flat(), is.flat())
   return [
     ...marked('-', removed, was, common.isExact ? common.before : []),
@@ -212,7 +215,8 @@ interface CommonItems {
 /** Finds the longest common subsequence. */
 function commonItems(before: readonly string[], after: readonly string[]): CommonItems {
   // Items that occur on one side only cannot be common. Removing them makes unrelated texts cheap to compare.
-  const [inBefore, inAfter] = [new Set(before), new Set(after)]
+  const inBefore = new Set(before)
+  const inAfter = new Set(after)
   const kept = {
     before: before.filter((item) => inAfter.has(item)),
     after: after.filter((item) => inBefore.has(item)),

@@ -147,7 +147,8 @@ export function comparableLines(before: Json, after: Json): readonly [string[], 
     const [was = '', is = ''] = whole
     return [[was], [is]]
   }
-  const [inBefore, inAfter] = [shortTexts(before), shortTexts(after)]
+  const inBefore = shortTexts(before)
+  const inAfter = shortTexts(after)
   const isWhole = (inner: Json, text: string): boolean =>
     inBefore.has(text) && inAfter.has(text) && !holdsFields(inner)
   return [layOut(before, '', '', isWhole), layOut(after, '', '', isWhole)]

@@ -18,7 +18,8 @@ export function linesOfJsonTexts(
   before: string,
   after: string,
 ): readonly [readonly string[], readonly string[]] | undefined {
-  const [was, is] = [tokensOf(before), tokensOf(after)]
+  const was = tokensOf(before)
+  const is = tokensOf(after)
   const end = before.endsWith('\n') ? '\n' : ''
   const isRegular = ['', ' '].some(
     (blank) => joined(was, blank) + end === before && joined(is, blank) + end === after,
@@ -40,7 +41,8 @@ const levelsMax = 32
 /** Omits commas, because they would differ when only the next line does. */
 function layOut(tokens: readonly string[]): readonly string[] {
   const lines: string[] = []
-  let [line, level] = ['', 0]
+  let line = ''
+  let level = 0
   const end = (): void => {
     if (line !== '') lines.push('  '.repeat(Math.min(level, levelsMax)) + line)
     line = ''

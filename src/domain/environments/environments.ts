@@ -47,7 +47,8 @@ export class Environments {
       const { environment, rest } = this.locate(whole.slice(0, end))
       return { environment, rest: `${rest}/${whole.slice(end)}` }
     }
-    const [one, two] = [placeOf(path), placeOf(other)]
+    const one = placeOf(path)
+    const two = placeOf(other)
     return (
       one.rest === two.rest &&
       one.environment !== two.environment &&
@@ -59,7 +60,8 @@ export class Environments {
   counterpartOf(folder: string, environment: string): string | undefined {
     const own = this.locate(folder)
     if (!this.isKnown(own.environment)) return undefined
-    const [segments, { length }] = [segmentsOf(folder), segmentsOf(own.environment)]
+    const segments = segmentsOf(folder)
+    const { length } = segmentsOf(own.environment)
     return segments
       .map((_, at) => `/${segments.toSpliced(at, length, environment).join('/')}/`)
       .find((other) => {
@@ -91,16 +93,19 @@ export class Environments {
 
   /** What both prefixes share names no environment, as `shop` in `/staging/shop/` and `/prod/shop/`. */
   #add(from: string, to: string): void {
-    const [source, target] = [segmentsOf(from), segmentsOf(to)]
+    const source = segmentsOf(from)
+    const target = segmentsOf(to)
     const sharedMax = Math.min(source.length, target.length) - 1
-    let [start, shared] = [0, 0]
+    let start = 0
+    let shared = 0
     while (start < sharedMax && source[start] === target[start]) start += 1
     while (start + shared < sharedMax && source.at(-1 - shared) === target.at(-1 - shared))
       shared += 1
     this.#spans.set(from, { start, end: source.length - shared })
     this.#spans.set(to, { start, end: target.length - shared })
     this.#sources.set(to, from)
-    const [earlier, later] = [this.locate(from).environment, this.locate(to).environment]
+    const earlier = this.locate(from).environment
+    const later = this.locate(to).environment
     this.#sourceNames.set(later, earlier)
     this.#names.add(earlier).add(later)
   }

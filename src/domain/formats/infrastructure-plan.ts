@@ -124,7 +124,8 @@ function attributesOf(
   change: Readonly<Record<string, unknown>>,
 ): readonly string[] {
   if (action !== 'update') return listOf(change['replace_paths']).map((at) => textOf(listOf(at)[0]))
-  const [before, after] = [membersOf(change['before']), membersOf(change['after'])]
+  const before = membersOf(change['before'])
+  const after = membersOf(change['after'])
   const unknown = Object.keys(membersOf(change['after_unknown'])).filter((name) =>
     hasTrue(membersOf(change['after_unknown'])[name]),
   )

@@ -31,7 +31,8 @@ export class Globs {
   #some(globs: readonly Glob[], glob: Glob, holds: typeof globCovers): boolean {
     for (const each of globs) {
       if (this.#work > workMax) return false
-      const [one, other] = [this.#parse(each), this.#parse(glob)]
+      const one = this.#parse(each)
+      const other = this.#parse(glob)
       this.#work += (one.length + 1) * (other.length + 1)
       if (holds(one, other)) return true
     }

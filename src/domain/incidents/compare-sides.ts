@@ -32,7 +32,8 @@ const samplesMax = 500
 
 /** `direction` says which difference is bad. Missing samples (NaN) are ignored. */
 export function compareSides(direction: Direction, sides: BlameSides): SidesComparison {
-  const [before, after] = [comparable(sides.without), comparable(sides.with)]
+  const before = comparable(sides.without)
+  const after = comparable(sides.with)
   const counted = { without: before.length, with: after.length }
   if (Math.min(before.length, after.length) < samplesMin) {
     return { verdict: 'no data', shift: 0, p: 1, counted }

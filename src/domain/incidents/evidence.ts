@@ -77,7 +77,8 @@ export function sparkline(samples: readonly Sample[], alertAt: number, columnsMa
     samples.slice(column * perColumn, (column + 1) * perColumn),
   )
   const values = samples.map(({ value }) => value).filter((value) => Number.isFinite(value))
-  const [least, most] = [minOf(values), maxOf(values)]
+  const least = minOf(values)
+  const most = maxOf(values)
   const median = upperMedianOf(values) ?? 0
   const course = columns.map((column) => {
     const farthest = column

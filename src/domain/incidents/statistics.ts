@@ -46,7 +46,8 @@ export function isUnusual(value: number, usual: UsualRange, direction: Direction
 /** Returns a quantile of a non-empty ascending list, with linear interpolation as in the defaults of R and NumPy. */
 export function quantile(rising: ArrayLike<number>, share: number): number {
   const place = share * (rising.length - 1)
-  const [below, above] = [rising[Math.floor(place)] ?? 0, rising[Math.ceil(place)] ?? 0]
+  const below = rising[Math.floor(place)] ?? 0
+  const above = rising[Math.ceil(place)] ?? 0
   return below + (place - Math.floor(place)) * (above - below)
 }
 
@@ -118,7 +119,8 @@ function exactChance(ranks: readonly number[], firsts: number): number | undefin
   // Scaled by `all` to stay in integers.
   const distance = Math.abs(all * sumOf(side) - chosen * total)
   if (distance === 0) return 1
-  const [least, most] = [minOf(ranks), maxOf(ranks)]
+  const least = minOf(ranks)
+  const most = maxOf(ranks)
   const below = Math.floor((chosen * total - distance) / all) - chosen * least
   const above = chosen * most - Math.ceil((chosen * total + distance) / all)
   if (all * chosen * (Math.max(0, below) + Math.max(0, above)) > additionsMax) return undefined
@@ -144,7 +146,8 @@ function choicesUpTo(weights: readonly number[], chosen: number, most: number): 
   if (none !== undefined) none[0] = 1
   for (const weight of weights) {
     for (let count = chosen; count >= 1; count -= 1) {
-      const [without, along] = [ways[count - 1], ways[count]]
+      const without = ways[count - 1]
+      const along = ways[count]
       if (without === undefined || along === undefined) continue
       for (let at = most; at >= weight; at -= 1) {
         along[at] = (along[at] ?? 0) + (without[at - weight] ?? 0)

@@ -70,7 +70,8 @@ function itemsOf(
 ): Iterable<FieldDifference> | undefined {
   if (![...old, ...now].every(isObject)) return undefined
   for (const field of identities) {
-    const [was, is] = [byIdentity(old, field), byIdentity(now, field)]
+    const was = byIdentity(old, field)
+    const is = byIdentity(now, field)
     if (was && is) return namedItemsOf(place, was, is)
   }
   if (!isOneSided && old.length !== now.length) return undefined
@@ -98,7 +99,8 @@ function byIdentity(items: List, field: string): Named | undefined {
 
 /** The order is signed too, and it decides which init container runs first and which variable can use another. */
 function* namedItemsOf(place: string, was: Named, is: Named): Generator<FieldDifference> {
-  const [old, now] = [[...was.keys()], [...is.keys()]]
+  const old = [...was.keys()]
+  const now = [...is.keys()]
   const kept = old.filter((name) => is.has(name))
   const isReordered = now.filter((name) => was.has(name)).some((name, at) => name !== kept[at])
   if (isReordered) yield { place, about: 'order', before: old, after: now }

@@ -81,8 +81,10 @@ export function layoutEffects(
   edits: readonly DocumentEdit[],
   values: LayoutValues,
 ): readonly LayoutEffect[] {
-  const [before, after] = [withSide(values, edits, 'before'), withSide(values, edits, 'after')]
-  const [was, is] = [layoutsIn(before), layoutsIn(after)]
+  const before = withSide(values, edits, 'before')
+  const after = withSide(values, edits, 'after')
+  const was = layoutsIn(before)
+  const is = layoutsIn(after)
   if (was.size + is.size === 0) return []
   const written = new Set(edits.map(({ path }) => path))
   const paths = [...new Set([...before.keys(), ...written])].filter(
@@ -168,7 +170,8 @@ function* nameEffects(
   const start = namesOfPath(folder)
   for (const [path, names] of now.names) {
     const earlier = old.names.get(path)
-    const [before, after] = [earlier && [...start, ...earlier], [...start, ...names]]
+    const before = earlier && [...start, ...earlier]
+    const after = [...start, ...names]
     const isChanged = before !== undefined && !isSame(before, after)
     if (isChanged || (written.has(path) && !isSame(after, namesOfPath(path)))) {
       yield { kind: 'name', path, inside: '', before, after }
@@ -186,7 +189,8 @@ function* typeEffects(
   for (const [key, markable] of now.markables) {
     const { field, path, inside } = markable
     const earlier = old.markables.get(key)
-    const [before, after] = [earlier && spellingOf(earlier), spellingOf(markable)]
+    const before = earlier && spellingOf(earlier)
+    const after = spellingOf(markable)
     if (after === (before ?? false) && (after === false || !written.has(path))) continue
     if (earlier !== undefined) idle.noteMark(earlier)
     idle.noteMark(markable)

@@ -22,7 +22,8 @@ export class FileBounds {
   readonly #commonPrefix: string | undefined
 
   constructor(edits: readonly DocumentEdit[], others: LayoutValues) {
-    const [before, after] = [withSide(others, edits, 'before'), withSide(others, edits, 'after')]
+    const before = withSide(others, edits, 'before')
+    const after = withSide(others, edits, 'after')
     this.#sides = { before, after }
     const all = [...layoutsIn(before), ...layoutsIn(after)].map(([path, layout]) => ({
       path: layoutPathOf(`${folderOfLayout(path)}/`),

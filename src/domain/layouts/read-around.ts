@@ -83,7 +83,8 @@ const sectionsMax = 8
 /** Returns the paths at and under which an edit of a layout can matter. */
 function partsChangedBy({ path, before, after }: DocumentEdit): readonly string[] {
   const top = folderOfLayout(path)
-  const [was, is] = [parseLayout(before), parseLayout(after)]
+  const was = parseLayout(before)
+  const is = parseLayout(after)
   if (was === undefined || is === undefined || isPositionPath(path)) return [top]
   const places = layoutFields.flatMap((field) => changedPlaces(was, is, field))
   const sections = new Set(places.map((place) => pathOfName(top, namesOfPlace(place)[0] ?? '')))

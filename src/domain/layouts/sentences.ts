@@ -61,7 +61,8 @@ function lineOf(effect: Exclude<LayoutEffect, { readonly kind: 'idle' }>): Line 
   const label = path + inside + reader
   switch (effect.kind) {
     case 'name': {
-      const [before, after] = [effect.before && nested(effect.before), nested(effect.after)]
+      const before = effect.before && nested(effect.before)
+      const after = nested(effect.after)
       const isMoved = before !== undefined && before !== after
       const text = isMoved
         ? 'This moves or renames settings. Readers no longer find them under their old names:'

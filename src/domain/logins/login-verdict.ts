@@ -96,7 +96,8 @@ export function loginKeyIn({ clusterId, ops, base }: ProposeBody): LoginKey | un
     ops.filter(({ path }) => path.startsWith(folder)),
   )
   if (personOp === undefined || keyOp === undefined || others.length > 0) return undefined
-  const [person, key] = [documentPutBy('person', personOp), documentPutBy('key', keyOp)]
+  const person = documentPutBy('person', personOp)
+  const key = documentPutBy('key', keyOp)
   const isNew = base.some(({ path, modRevision }) => path === personOp.path && modRevision === 0)
   if (!isNew || person?.kind !== 'human' || key?.person !== person.id) return undefined
   return { clusterId, person: person.id, keyId: key.keyId }

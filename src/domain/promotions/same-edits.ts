@@ -47,7 +47,8 @@ export function groupSameEdits<T extends Found>(found: readonly T[]): readonly (
 function repeats(second: Found, first: Found): boolean {
   if (firstOf(second.opened.body) !== first.opened.body.changeId) return false
   if (termsOf(first.opened.body) !== termsOf(second.opened.body)) return false
-  const [earlier, later] = [putsOf(first.opened), putsOf(second.opened)]
+  const earlier = putsOf(first.opened)
+  const later = putsOf(second.opened)
   if (earlier === undefined || later?.length !== earlier.length) return false
   const rules = [first, second].flatMap(({ change }) => change.rules.map(({ rule }) => rule))
   const environments = new Environments(rules)
@@ -115,7 +116,8 @@ function releaseIn({ path, value }: Put): Release | undefined {
 }
 
 function isSameValue(one: Put, other: Put): boolean {
-  const [release, otherRelease] = [releaseIn(one), releaseIn(other)]
+  const release = releaseIn(one)
+  const otherRelease = releaseIn(other)
   if (release ?? otherRelease)
     return !!release && !!otherRelease && isSameRelease(release, otherRelease)
   return meaningOf(one) === meaningOf(other)
@@ -131,7 +133,8 @@ function meaningOf({ path, value }: Put): string {
 
 /** One namespace may take the place of one other, as with `--then-namespace`. */
 function isSameRelease(one: Release, other: Release): boolean {
-  const [objects, others] = [objectsOf(one), objectsOf(other)]
+  const objects = objectsOf(one)
+  const others = objectsOf(other)
   const moves = objects.flatMap(({ namespace }, at) =>
     namespace === others[at]?.namespace ? [] : JSON.stringify([namespace, others[at]?.namespace]),
   )

@@ -80,7 +80,8 @@ function writeDifferences(
   const later = writtenAt(opsOf(after.body), after.values)
   const paths = [...new Set([...earlier.keys(), ...later.keys()])].sort(compareCodeUnits)
   return paths.flatMap((path) => {
-    const [was, is] = [earlier.get(path), later.get(path)]
+    const was = earlier.get(path)
+    const is = later.get(path)
     return isSameWritten(was, is) ? [] : [{ path, ...sides(was, is) }]
   })
 }

@@ -50,11 +50,13 @@ export function differenceLine({
   const first = writes.slice(0, partsMax)
   const parts = first.flatMap((write) => partsOf(write, nameOf(write.path, first), style))
   const room = reviewLimits.differenceLengthMax - countLength
-  let [line, shown] = ['', 0]
+  let line = ''
+  let shown = 0
   for (const part of parts.slice(0, partsMax)) {
     const longer = shown === 0 ? truncate(part(), room) : `${line}, ${part()}`
     if (longer.length > room) break
-    ;[line, shown] = [longer, shown + 1]
+    line = longer
+    shown = shown + 1
   }
   const more = parts.length - shown + count - first.length
   return more > 0 ? `${line} and ${more} more` : line
@@ -68,7 +70,8 @@ function partsOf(write: LineWrite, name: string, style: FlagStyle): readonly Par
     side?.kind === 'deleted' ? undefined : side,
   )
   const { path } = write
-  const [was, is] = [valueIn(before), valueIn(after)]
+  const was = valueIn(before)
+  const is = valueIn(after)
   const told = isSystemPath(path)
     ? sentenceParts({ path, ...(before && { before }), ...(after && { after }) }, style)
     : deploymentParts(path, was, is, after === undefined)
@@ -188,7 +191,8 @@ function fieldText(prefix: string, { place, about, before, after }: FieldDiffere
 
 /** Long values are shown from shortly before their first difference, so that the two sides do not look the same. */
 function fromTo(before: Json, after: Json): string {
-  const [was, is] = [canonicalText(before), canonicalText(after)]
+  const was = canonicalText(before)
+  const is = canonicalText(after)
   if (was === is) return '(unchanged)'
   let same = 0
   while (was[same] === is[same]) same++

@@ -42,10 +42,12 @@ type Objects = Release['objects']
 const editOrder = ['removed', 'changed', 'added'] as const
 
 export function shownObjects(was: Objects, is: Objects): readonly ShownObject[] {
-  const [old, now] = [new Map(Object.entries(was)), new Map(Object.entries(is))]
+  const old = new Map(Object.entries(was))
+  const now = new Map(Object.entries(is))
   const keys = [...new Set([...old.keys(), ...now.keys()])].sort(compareCodeUnits)
   const differing = keys.flatMap((key): ShownObject[] => {
-    const [before, after] = [old.get(key), now.get(key)]
+    const before = old.get(key)
+    const after = now.get(key)
     const fields = fieldsOf(key, before, after)
     if (before && after && fields.length === 0) return []
     const edit = before === undefined ? 'added' : after === undefined ? 'removed' : 'changed'

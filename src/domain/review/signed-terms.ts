@@ -271,7 +271,8 @@ export function conditionTerms(context: TermContext): readonly SignedTerm[] {
 
 export function fieldTerms(chosen: typeof fields, context: TermContext): readonly SignedTerm[] {
   return chosen.flatMap((field) => {
-    const [{ shown }, value] = [rows[field] as Row<unknown>, context.body[field]]
+    const { shown } = rows[field] as Row<unknown>
+    const value = context.body[field]
     return value === undefined || typeof shown === 'string' ? [] : shown(value, context)
   })
 }
@@ -282,7 +283,8 @@ export function comparedTexts(
   timeText: TimeText,
 ): ReadonlyMap<string, string | undefined> {
   const texts = fields.flatMap((field) => {
-    const [{ compared }, value] = [rows[field] as Row<unknown>, revision.body[field]]
+    const { compared } = rows[field] as Row<unknown>
+    const value = revision.body[field]
     if (typeof compared === 'string') return []
     const [label, toText] = compared
     const text = value === undefined ? undefined : toText(value, { ...revision, timeText })

@@ -101,7 +101,8 @@ function hasSwappedNames(before: JsonObject, after: JsonObject): boolean {
   return Object.entries(before).some(([place, old]) => {
     const now = after[place]
     if (!Array.isArray(old) || !Array.isArray(now)) return false
-    const [inOld, inNow] = [new Set(old), new Set(now)]
+    const inOld = new Set(old)
+    const inNow = new Set(now)
     return !isSame(
       old.filter((name) => inNow.has(name)),
       now.filter((name) => inOld.has(name)),

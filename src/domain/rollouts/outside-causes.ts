@@ -148,7 +148,8 @@ function changesJustBefore(
   const since = harmedAtOf(replica)
   const own = failedWithOf(replica)
   const after = Math.max(revisionAt(since - togetherMs), own)
-  const [upTo, cleared] = [revisionAt(since), revisionAt(nowMs - recoveredWithinMs)]
+  const upTo = revisionAt(since)
+  const cleared = revisionAt(nowMs - recoveredWithinMs)
   const isJustBefore = (index: number): boolean => index > after && index <= upTo
   return changes.filter((reach) => {
     const {

@@ -52,7 +52,8 @@ export function countingReporters(
     const sets = lists.map((groups) => new Set(groups.flatMap((id) => membersOf(documents, id))))
     return (id) => sets.every((members) => members.has(id)) && isActive(id)
   }
-  const [isNamed, mayRelay] = [namedIn(from), namedIn(relays)]
+  const isNamed = namedIn(from)
+  const mayRelay = namedIn(relays)
   // Nodes take the reports of a service with a scope only on that scope. A rule that names other groups still decides.
   const isNamedByOthers = namedIn(from.filter((groups) => !groups.includes(reportersGroup)))
   const mayReport = (id: Id): boolean =>

@@ -180,7 +180,9 @@ function* lineUp(
       place.lacks.push(lacked)
     })
   }
-  let [ahead, aheadWaiting, position] = [0, 0, 0]
+  let ahead = 0
+  let aheadWaiting = 0
+  let position = 0
   yield* eachInSteps(yield* sortInSteps([...places.values()], longestBehindFirst), (place) => {
     const isStopped = place.lacks.some(
       (one) =>

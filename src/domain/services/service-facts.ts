@@ -137,7 +137,8 @@ function updatesOf({ updates, running, units }: ServiceCell): readonly UpdatePro
 
 function updatePhrase(update: UpdateProgress, isBrief: boolean): Phrase {
   const { of, units, readers } = update
-  const [share, title] = [shareText(units, readers), titleOf(update, isBrief)]
+  const share = shareText(units, readers)
+  const title = titleOf(update, isBrief)
   if (of === 'change') return phrase`${share} ${have(units)} ${title}`
   // The count includes replicas that never had the change.
   const undone = of === 'end' ? 'has ended' : 'is rolled back'

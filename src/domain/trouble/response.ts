@@ -41,7 +41,8 @@ export function isRollbackHarmful({ change, incident }: TroubleChangeFacts): boo
 
 function undoneLine(facts: TroubleChangeFacts, { nowMs }: TroubleCircumstances): Phrase {
   const { changeId, closed, end, actions, review } = facts.change
-  const [id, when] = [changeMark(changeId), ageMark(closed?.at ?? nowMs, nowMs)]
+  const id = changeMark(changeId)
+  const when = ageMark(closed?.at ?? nowMs, nowMs)
   if (end?.state === 'ended') return phrase`${id} was temporary, and ended ${when}.`
   const people = actions.flatMap(({ action, person }) => (action === 'rollback' ? person : []))
   const asked = people.length === 0 ? '' : `, as ${people.map(escapeLine).join(', ')} asked`

@@ -53,7 +53,8 @@ export function compareField<Whole extends object>(
   sides: Sides<Whole>,
   label = nameText(name),
 ): readonly Clause[] {
-  const [before, after] = [sides.before?.[name], sides.after?.[name]]
+  const before = sides.before?.[name]
+  const after = sides.after?.[name]
   if (isSame(before, after)) return []
   const words = Object.hasOwn(wording, name) ? wording[name] : undefined
   if (words === undefined) {
@@ -88,7 +89,8 @@ export function names(
   removed: (text: string, items: readonly string[]) => Clause,
 ): FieldWording<readonly string[]> {
   return (before = [], after = []) => {
-    const [lost, gained] = [without(before, after), without(after, before)]
+    const lost = without(before, after)
+    const gained = without(after, before)
     return [
       ...(lost.length === 0 ? [] : [removed(listed(lost), lost)]),
       ...(gained.length === 0 ? [] : [added(listed(gained), gained)]),
@@ -108,7 +110,8 @@ export function items<Item>(
 ): FieldWording<readonly Item[]> {
   return (before = [], after = []) => {
     const byKey = (list: readonly Item[]) => new Map(list.map((item) => [keyOf(item), item]))
-    const [old, now] = [byKey(before), byKey(after)]
+    const old = byKey(before)
+    const now = byKey(after)
     return [...new Set([...old.keys(), ...now.keys()])].flatMap((key) =>
       isSame(old.get(key), now.get(key)) ? [] : words(key, old.get(key), now.get(key)),
     )

@@ -52,7 +52,8 @@ function replaced(
   keep: (plain: string, isLast: boolean) => string = (plain) => plain,
 ): string {
   const found = /^[ -~]*$/.test(text) ? [] : [...invisibleIn(text), ...lookAlikesIn(text)]
-  let [result, from] = ['', 0]
+  let result = ''
+  let from = 0
   for (const at of [...new Set([...found, ...offsets])].sort((a, b) => a - b)) {
     const character = String.fromCodePoint(text.codePointAt(at) ?? 0)
     result += keep(text.slice(from, at), false) + show(character)

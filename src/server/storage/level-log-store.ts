@@ -129,7 +129,9 @@ export class LevelLogStore implements LogStore, VerifiableLog {
   }
 
   async verify(first: LogIndex, entriesMax: number): Promise<LogIndex | null> {
-    const [head, anchor, cuts] = [this.#head, this.#anchor, this.#cuts]
+    const head = this.#head
+    const anchor = this.#anchor
+    const cuts = this.#cuts
     const from = Math.max(first, anchor.index + 1)
     const to = Math.min(from + entriesMax - 1, head.lastIndex)
     if (to < from || this.#closed) return null

@@ -24,7 +24,8 @@ export function refuseInviter(
   inviter: string,
   terms: InvitationTerms,
 ): void {
-  const [author, key] = [governed.person(inviter), governed.key(terms.keyId)]
+  const author = governed.person(inviter)
+  const key = governed.key(terms.keyId)
   const canSign =
     key?.person === inviter &&
     key.status === 'active' &&

@@ -42,7 +42,8 @@ export function planRevocation(
   owner: Person,
   keys: readonly [PersonKey, ...PersonKey[]],
 ): Revocation {
-  const [{ id }, [key]] = [owner, keys]
+  const { id } = owner
+  const [key] = keys
   const { main, trial } = keysByPurpose(found, owner)
   const hasTrialLeft = trial.some((one) => !keys.includes(one))
   const change = {

@@ -41,7 +41,9 @@ export function planGroups(
 const namesOf = (groups: readonly Group[]): readonly string[] => groups.map(({ name }) => name)
 
 function movesText(ids: readonly string[], { joined, left, created }: Moves): string {
-  const [join, leave, create] = [namesOf(joined), namesOf(left), namesOf(created)]
+  const join = namesOf(joined)
+  const leave = namesOf(left)
+  const create = namesOf(created)
   if (ids.length === 0) return `Create the group ${create.join(', ')}`
   const [joins, leaves] = ids.length === 1 ? ['joins', 'leaves'] : ['join', 'leave']
   const entered = [...join, ...create.map((name) => `the new group ${name}`)]

@@ -109,7 +109,8 @@ function fieldsOfRequest(document: Json, file: string): KeyRequest {
 
 /** Does not validate the fields, because `decodePersonKey` does. */
 export function descriptionIn(fields: DocumentFields, publicKey: string): KeyDescription {
-  const [algorithm, authenticator] = [fields.any('algorithm'), fields.any('authenticator')]
+  const algorithm = fields.any('algorithm')
+  const authenticator = fields.any('authenticator')
   return {
     ...(algorithm !== undefined && { algorithm }),
     publicKey,

@@ -43,11 +43,9 @@ export function parseNodeEndpoints(text: string): NodeEndpoints {
   const host = match?.[1]?.replace(/^\[|\]$/g, '') ?? ''
   if (split < 1 || match === null || !isHost(host)) throw badPlace(text, 'the format is wrong')
   if (!/^[a-z0-9][a-z0-9-]{0,62}$/.test(id)) throw badPlace(text, `"${id}" is not a valid id`)
-  const [peerPort, clientPort, statusPort] = [
-    Number(match[2] ?? ports.peer),
-    Number(match[3] ?? ports.client),
-    Number(match[4] ?? ports.status),
-  ]
+  const peerPort = Number(match[2] ?? ports.peer)
+  const clientPort = Number(match[3] ?? ports.client)
+  const statusPort = Number(match[4] ?? ports.status)
   const numbers = [peerPort, clientPort, statusPort]
   if (numbers.some((port) => port < 1 || port > 65_535))
     throw badPlace(text, 'a port must be from 1 to 65535')

@@ -106,7 +106,8 @@ export function decodeNodeRequest(document: Json, file: string): NodeRequest {
     if (bytes === null) throw bad(`has a damaged ${name} key or proof`)
     return bytes
   }
-  const [listen, incarnation] = [fields.textOrNone('listen'), fields.text('incarnation')]
+  const listen = fields.textOrNone('listen')
+  const incarnation = fields.text('incarnation')
   if (listen !== undefined && !isHost(listen)) throw bad('has no valid address to listen on')
   if (fromHex(incarnation)?.length !== 16) throw bad('has no valid incarnation')
   const halves = eachNodeKey((name): PublicHalf => {

@@ -34,7 +34,8 @@ export async function findKeyFolders(
     const people = [programs.find(({ id }) => id === owner)?.sponsor]
     for (const { keyId } of keys.filter(({ person }) => person === owner))
       people.push((await historyOf(`/sys/keys/${keyId}`)).at(-1)?.author)
-    const [path, recipient] = [`/sys/services/${owner}`, recipients.get(owner)]
+    const path = `/sys/services/${owner}`
+    const recipient = recipients.get(owner)
     const first = (recipient === undefined ? [] : await historyOf(path)).findLast(
       ({ content }) =>
         content.kind === 'value' &&

@@ -95,7 +95,8 @@ async function search(
   readonly keyFolders: readonly KeyFolder[]
 }> {
   const signal = AbortSignal.timeout(searchMs)
-  const [client, cluster] = [await access.client(), await access.cluster()]
+  const client = await access.client()
+  const cluster = await access.cluster()
   const found = await searchSecrets(client, { ...cluster, signal })
   const staying = found.services.filter(
     ({ name, status }) => status !== 'removed' && !leaver.ids.includes(name),

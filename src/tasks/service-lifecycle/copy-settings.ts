@@ -179,7 +179,8 @@ export async function sealForNewNames(
     entry: { path, content },
     services,
   } of secrets) {
-    const [secret, to] = [given.get(path), names.inGlob(path)]
+    const secret = given.get(path)
+    const to = names.inGlob(path)
     const before = known.filter(({ name }) => services.includes(name))
     const renamed = before.map((target) => {
       const name = names.ids.get(target.name) ?? target.name

@@ -114,7 +114,8 @@ interface System extends Pick<
 }
 
 async function readSystem(access: AuthorAccess): Promise<System> {
-  const [client, { genesis }] = [await access.client(), await access.cluster()]
+  const client = await access.client()
+  const { genesis } = await access.cluster()
   const { value: listing } = await client.list('/sys/')
   const sources = listing.filter(({ path }) => ![null, 'node'].includes(kindOfPath(path)))
   const documents = decodeEntries(sources).filter(

@@ -61,7 +61,8 @@ async function compare(
     return [
       { text: `You may not read ${to}, which may lack later edits of ${from}.`, isLoss: false },
     ]
-  const [originals, copies] = [settingsIn(from, holdings.entries), settingsIn(to, listed.value)]
+  const originals = settingsIn(from, holdings.entries)
+  const copies = settingsIn(to, listed.value)
   if (copies.size === 0)
     return originals.size === 0
       ? []

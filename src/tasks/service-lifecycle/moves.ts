@@ -49,7 +49,8 @@ export function foldersRenamedBy(
 
 /** Leaves out a rename whose new name has been removed again. */
 export async function findMoves(access: ClusterAccess): Promise<readonly SettingMove[]> {
-  const [client, { clusterId }] = [await access.client(), await access.cluster()]
+  const client = await access.client()
+  const { clusterId } = await access.cluster()
   const { value: changes } = await client.listChanges({ prefix: people, states: ['ACTIVE'] })
   const firsts = changes.filter(({ changeId }) => partOf(changeId)?.number === 1)
   if (firsts.length === 0) return []

@@ -47,7 +47,8 @@ async function readParts(
   access: AuthorAccess,
   ids: readonly Hex16[],
 ): Promise<readonly ProposedPart[]> {
-  const [client, { clusterId }] = [await access.client(), await access.cluster()]
+  const client = await access.client()
+  const { clusterId } = await access.cluster()
   const parts: ProposedPart[] = []
   for (const id of new Set(ids)) {
     const found = await client

@@ -109,7 +109,8 @@ function addRecords(
 ): readonly ProposedOp[] {
   const by = names.substitution
   return [...names.ids].flatMap(([from, id]) => {
-    const [person, own] = [governed.person(from), made.get(id)]
+    const person = governed.person(from)
+    const own = made.get(id)
     // An earlier run may have got as far as adding it.
     if (person === undefined || own === undefined || governed.person(id) !== undefined) return []
     const scope = inList(person.scope ?? [], by.glob)

@@ -30,7 +30,8 @@ export function Verify() {
   const [report, setReport] = useState<PageReport | null>(null)
   const choices = useRef(0)
   const take = async (files: Iterable<File>): Promise<void> => {
-    let [one, other] = [receipt, genesis]
+    let one = receipt
+    let other = genesis
     for (const file of files) {
       const given = { name: file.name, bytes: new Uint8Array(await file.arrayBuffer()) }
       if (isReceipt(given.bytes)) one = given

@@ -47,7 +47,8 @@ interface Span {
 
 function spanOf(text: string, now: Date): Span | null {
   const [first = '', last = first, more] = text.split('..')
-  const [begin, end] = [daysOf(first, now), daysOf(last, now)]
+  const begin = daysOf(first, now)
+  const end = daysOf(last, now)
   if (begin === null || end === null || more !== undefined) return null
   return { from: Math.min(begin.from, end.from), to: Math.max(begin.to, end.to) }
 }
@@ -78,7 +79,8 @@ function daysOf(text: string, now: Date): Span | null {
 
   const [, isoYear, isoMonth, isoDay] = /^(\d{4})-(0[1-9]|1[0-2])(?:-(\d\d))?$/.exec(text) ?? []
   if (isoYear !== undefined) {
-    const [year, month] = [Number(isoYear), Number(isoMonth) - 1]
+    const year = Number(isoYear)
+    const month = Number(isoMonth) - 1
     if (isoDay !== undefined) return realDay(year, month, Number(isoDay))
     const first = realDay(year, month, 1)
     return first && { from: first.from, to: dayAt(year, month + 1, 1).from }

@@ -56,7 +56,8 @@ function conditionsOf({ percent, conditions }: RuleDraft): readonly ConditionDra
 export function problemOf(draft: RuleDraft): string | undefined {
   const { percent, unedited, kept } = draft
   if (kept !== undefined) return undefined
-  const [conditions, share] = [conditionsOf(draft), shareOf(percent)]
+  const conditions = conditionsOf(draft)
+  const share = shareOf(percent)
   return (
     (conditions === unedited ? undefined : problemOfConditions(conditions)) ??
     (share >= 0 && share <= 100 ? undefined : 'A percentage is a number from 0 to 100.')

@@ -119,7 +119,9 @@ function signedPlots(
     const { unit, sources } = readEvidence(evidence ?? undefined)
     return sources.flatMap(({ id, samples }) => {
       const times = samples.map(({ at }) => at)
-      const [from, second, to] = [times[0], times[1], times.at(-1)]
+      const from = times[0]
+      const second = times[1]
+      const to = times.at(-1)
       if (from === undefined || second === undefined || to === undefined) return []
       const series = { times, values: samples.map(({ value }) => value) }
       const title = `${trigger} from ${id}, signed by ${node}`

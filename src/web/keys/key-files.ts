@@ -60,10 +60,8 @@ export async function makeKey(passphrase: string | null): Promise<OwnKeyFile> {
   const pair = await crypto.subtle.generateKey('Ed25519', lock !== null, ['sign', 'verify'])
   const known = publicHalf(new Uint8Array(await crypto.subtle.exportKey('raw', pair.publicKey)))
   if (lock === null) return { ...known, privateKey: pair.privateKey }
-  const [head, nonce] = [
-    containerHead(usualCost, salt),
-    crypto.getRandomValues(new Uint8Array(nonceBytes)),
-  ]
+  const head = containerHead(usualCost, salt)
+  const nonce = crypto.getRandomValues(new Uint8Array(nonceBytes))
   const how = { name: 'AES-GCM', iv: nonce, additionalData: head } as AesGcmParams
   const wrapped = await crypto.subtle.wrapKey('pkcs8', pair.privateKey, lock, how)
   const privateKey = await crypto.subtle.unwrapKey('pkcs8', wrapped, lock, how, 'Ed25519', false, [

@@ -13,7 +13,8 @@ export function MakeKey({ clusterId }: { readonly clusterId: string }) {
   const [isMaking, setMaking] = useState(false)
   const [why, setWhy] = useState<string | null>(null)
   const make = async (given: FormData): Promise<void> => {
-    const [person, passphrase] = [given.get('person'), given.get('passphrase')]
+    const person = given.get('person')
+    const passphrase = given.get('passphrase')
     const differs = passphrase !== given.get('again')
     setMistyped(differs)
     if (differs || typeof person !== 'string') return

@@ -45,7 +45,9 @@ export async function unlocking<T>(
 
 /** Returns the token for a request, or null for an anonymous read. */
 export async function readToken(): Promise<string | null> {
-  const [signer, audience, nowMs] = [currentSigner(), currentAudience(), Date.now()]
+  const signer = currentSigner()
+  const audience = currentAudience()
+  const nowMs = Date.now()
   // A passkey needs a touch, so it cannot sign for every request.
   if (signer?.privateKey === undefined) return touchedToken(signer)
   if (

@@ -11,7 +11,8 @@ import { Notice, PageHeader } from '../parts/layout.js'
 
 /** Stands in for the views that a private cluster refuses to a visitor without a login or a token. */
 export function PrivateCluster() {
-  const [signer, { issuer }] = [useSigner(), useLogin()]
+  const signer = useSigner()
+  const { issuer } = useLogin()
   const [failure, setFailure] = useState<Failure | null>(null)
   const key = useKeyStatus()
   if (isShutOut(key)) {

@@ -25,7 +25,8 @@ const numbersMax = 2000
 /** A number may span several parts, if only its sign or its unit is marked. */
 export function Parts({ parts }: Pick<DiffLine, 'parts'>) {
   const line = parts.map(({ text }) => text).join('')
-  let [at, used] = [0, 0]
+  let at = 0
+  let used = 0
   const take = (length: number): readonly ComponentChild[] => {
     const taken: ComponentChild[] = []
     for (let left = length; left > 0;) {
@@ -34,7 +35,10 @@ export function Parts({ parts }: Pick<DiffLine, 'parts'>) {
       taken.push(isMarked ? <mark>{piece}</mark> : piece)
       left -= piece.length
       used += piece.length
-      if (used === text.length) [at, used] = [at + 1, 0]
+      if (used === text.length) {
+        at = at + 1
+        used = 0
+      }
     }
     return taken
   }

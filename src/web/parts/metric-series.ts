@@ -47,7 +47,8 @@ export function figure(value: number, unit = ''): string {
 /** Inserts nulls, so that the line is not drawn across a gap in the samples. */
 export function withGaps({ times, values }: PlottedSeries, intervalMs: number): PlottedSeries {
   const gapMs = 3 * intervalMs
-  const [shownTimes, shownValues]: [number[], (number | null)[]] = [[], []]
+  const shownTimes: number[] = []
+  const shownValues: (number | null)[] = []
   for (const [i, at] of times.entries()) {
     const last = shownTimes.at(-1)
     if (last !== undefined && at - last > gapMs) {

@@ -32,7 +32,8 @@ export function momentText(ms: number): string {
   // A time that another person signed can be any number.
   if (Math.abs(ms) > 8.64e15) return String(ms)
   const ahead = -new Date(ms).getTimezoneOffset()
-  const [hours, minutes] = [Math.floor(Math.abs(ahead) / 60), Math.abs(ahead) % 60]
+  const hours = Math.floor(Math.abs(ahead) / 60)
+  const minutes = Math.abs(ahead) % 60
   const offset = `${ahead < 0 ? '-' : '+'}${hours}${minutes === 0 ? '' : `:${two(minutes)}`}`
   return `${dayText(ms)}, ${secondsText(ms)} UTC${ahead === 0 ? '' : offset}`
 }

@@ -142,7 +142,8 @@ function optionsOf(plotted: Plotted, element: HTMLElement): uPlot.Options {
 const rangeWith =
   (threshold: number) =>
   (_plot: uPlot, least: number | null, most: number | null): uPlot.Range.MinMax => {
-    const [low, high] = [Math.min(least ?? 0, threshold), Math.max(most ?? 0, threshold)]
+    const low = Math.min(least ?? 0, threshold)
+    const high = Math.max(most ?? 0, threshold)
     const margin = (high - low || Math.abs(high) || 1) / 10
     return [low >= 0 ? Math.max(0, low - margin) : low - margin, high + margin]
   }

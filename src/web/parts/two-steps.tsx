@@ -10,7 +10,8 @@ export function TwoSteps({
   readonly children: ComponentChildren
 }) {
   const isSecond = second !== undefined
-  const [frame, shown] = [useRef<HTMLDivElement>(null), useRef(isSecond)]
+  const frame = useRef<HTMLDivElement>(null)
+  const shown = useRef(isSecond)
   useEffect(() => {
     if (shown.current !== isSecond) frame.current?.focus()
     shown.current = isSecond

@@ -241,7 +241,8 @@ interface Deployment {
 
 /** Summarizes a deployment, but only if each existing side is one. Else part of the diff would be hidden. */
 function deploymentOf({ path, before, after }: PathDifference): Deployment | undefined {
-  const [was, is] = [deploymentFacts(path, before), deploymentFacts(path, after)]
+  const was = deploymentFacts(path, before)
+  const is = deploymentFacts(path, after)
   if (was === undefined && is === undefined) return undefined
   if ((was === undefined) !== (before === undefined)) return undefined
   if ((is === undefined) !== (after === undefined)) return undefined
@@ -265,7 +266,8 @@ function DeploymentFacts({ was, is, target }: Deployment) {
     <>
       <dl class="facts">
         {[...names].map((name) => {
-          const [before, after] = [textIn(was, name), textIn(is, name)]
+          const before = textIn(was, name)
+          const after = textIn(is, name)
           return (
             <div key={name} data-fact={name}>
               <dt>{name}</dt>

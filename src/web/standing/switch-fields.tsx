@@ -105,7 +105,8 @@ function kindTexts({
 function Allowed(props: FieldsProps) {
   const { subject, draft, change } = props
   const { current } = subject
-  const [kinds, texts] = [kindsOf(subject), kindTexts(subject)]
+  const kinds = kindsOf(subject)
+  const texts = kindTexts(subject)
   const choose = (kind: SwitchKind): void => {
     const isSuggested = draft.name === nameFor(subject, draft.kind)
     change({ ...draft, kind, name: isSuggested ? nameFor(subject, kind) : draft.name })

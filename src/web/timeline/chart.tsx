@@ -43,7 +43,8 @@ export function Chart({ answer, entries, at, pick, zoom, children }: ChartProps)
   const pressed = useRef<Pointed | null>(null)
   const dragged = hover && pressed.current && dragOf(pressed.current, hover)
   const release = (event: PointerEvent): void => {
-    const [start, end] = [pressed.current, pointedBy(event, answer)]
+    const start = pressed.current
+    const end = pointedBy(event, answer)
     pressed.current = null
     setHover(null)
     if (start === null || end === null) return

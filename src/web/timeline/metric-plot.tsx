@@ -84,7 +84,8 @@ function Course({ series, answer, linkBefore }: SeriesProps & LinkProps) {
   const { direction, values, times } = series
   const amount = (value: number): string => figure(value, escapeLine(series.unit))
   const measured = values.filter((value) => value !== null)
-  const [limit, spikes] = [limitOf(series), spikesIn(series)]
+  const limit = limitOf(series)
+  const spikes = spikesIn(series)
   const side = direction === 'down' ? 'below' : 'above'
   const extreme = direction === 'down' ? minOf(measured) : maxOf(measured)
   const link = (at: number) => (

@@ -75,7 +75,8 @@ function RangeForm({
   readonly go: (edit: RangeEdit) => void
 }) {
   const [texts, setTexts] = useState({ from: localText(first.from), to: localText(first.to) })
-  const [from, to] = [new Date(texts.from).getTime(), new Date(texts.to).getTime()]
+  const from = new Date(texts.from).getTime()
+  const to = new Date(texts.to).getTime()
   const input = (end: keyof Period) => (
     <input
       type="datetime-local"

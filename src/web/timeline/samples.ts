@@ -25,7 +25,8 @@ export function spikesIn(series: TimelineSeries): readonly Spike[] {
   const spikes: Spike[] = []
   for (const [i, value] of series.values.entries()) {
     if (value === null || sign * value <= sign * limit) continue
-    const [at = 0, last] = [series.times[i], spikes.at(-1)]
+    const at = series.times[i] ?? 0
+    const last = spikes.at(-1)
     if (last === undefined || at - last.to > joinedMs)
       spikes.push({ from: at, to: at, worst: value })
     else
@@ -51,7 +52,8 @@ export function gapsIn(series: TimelineSeries, { from, to }: Period): readonly P
 
 /** Returns the value that was measured nearest to a moment, or null if that is in a gap. */
 export function valueAt(series: TimelineSeries, at: number, withinMs: number): number | null {
-  let [value, distance]: [number | null, number] = [null, Math.max(withinMs, 2 * paceOf(series))]
+  let value: number | null = null
+  let distance = Math.max(withinMs, 2 * paceOf(series))
   for (const [i, time] of series.times.entries()) {
     if (Math.abs(time - at) > distance) continue
     distance = Math.abs(time - at)

@@ -122,7 +122,8 @@ function Form(props: Props & { readonly owners: readonly string[] }) {
     previewed?.typed === kept.typed && previewed.signer === signer ? previewed.outcome : null
   const isRollback = fixed.target !== undefined
   const ticketNeed = useTicketNeed(draft, fixed)
-  const [form, result] = [useRef<HTMLFormElement>(null), useRef<HTMLDivElement>(null)]
+  const form = useRef<HTMLFormElement>(null)
+  const result = useRef<HTMLDivElement>(null)
   useEffect(() => {
     if (outcome !== null) result.current?.focus()
   }, [outcome])

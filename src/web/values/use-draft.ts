@@ -25,7 +25,8 @@ export type Typed = Partial<ChangeDraft>
 /** Returns who is at the page, the least known first. The last takes over what was typed before the login or without a key. */
 export function useDraftOwners(): readonly string[] {
   const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id) ?? ''
-  const [person, { email }] = [useSigner()?.person, useLogin()]
+  const person = useSigner()?.person
+  const { email } = useLogin()
   const owners = ['nobody', email && `login ${email}`, person && `person ${person}`]
   return owners.flatMap((owner) => (owner ? `${clusterId} ${owner}` : []))
 }

@@ -50,6 +50,8 @@ function print(cost: AuditCost, log: LargeLogFigures): void {
 }
 
 function rangeOf(ratios: readonly number[]): string {
-  const [low, middle, high] = [Math.min(...ratios), median(ratios), Math.max(...ratios)]
+  const low = Math.min(...ratios)
+  const middle = median(ratios)
+  const high = Math.max(...ratios)
   return `${middle.toFixed(2)} (${low.toFixed(2)} to ${high.toFixed(2)})`
 }

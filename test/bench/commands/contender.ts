@@ -83,7 +83,8 @@ export class Contender {
     Cost & { readonly stdout: string }
   > {
     const nodesBefore = await this.nodesCpuMsWhenQuiet()
-    const [ownBefore, beganMs] = [cpuSecondsOfChildren(), performance.now()]
+    const ownBefore = cpuSecondsOfChildren()
+    const beganMs = performance.now()
     const stdout = await runOrThrow(
       this.program,
       this.folder,

@@ -100,7 +100,8 @@ async function untilLogged(node: NodeProcess, message: string): Promise<void> {
 
 async function timed(node: NodeProcess, work: () => Promise<void>): Promise<Duration> {
   const spentMs = () => (node.pid === undefined ? 0 : cpuSeconds(node.pid) * 1000)
-  const [begin, before] = [performance.now(), spentMs()]
+  const begin = performance.now()
+  const before = spentMs()
   await work()
   return { ms: performance.now() - begin, cpuMs: spentMs() - before }
 }

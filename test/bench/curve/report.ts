@@ -81,7 +81,8 @@ function print(
 }
 
 function onLine(points: readonly NodesPoint[], nodes: number): number {
-  const [first, last] = [points[0], points.at(-1)]
+  const first = points[0]
+  const last = points.at(-1)
   if (first === undefined || last === undefined || first === last) return Number.NaN
   const slope = (last.leaderCpuMsEach - first.leaderCpuMsEach) / (last.nodes - first.nodes)
   return first.leaderCpuMsEach + slope * (nodes - first.nodes)

@@ -26,7 +26,9 @@ export async function evaluateIncidents(): Promise<Section> {
   })
   const sum = (of: 'right' | 'wrong' | 'guilty'): number =>
     rows.reduce((total, row) => total + row[of], 0)
-  const [right, named, guilty] = [sum('right'), sum('right') + sum('wrong'), sum('guilty')]
+  const right = sum('right')
+  const named = sum('right') + sum('wrong')
+  const guilty = sum('guilty')
   const between = wilson(right, named)
   const figures = { precision: right / named, recall: right / guilty }
   return {

@@ -55,7 +55,8 @@ function changesOf(file: string, text: string): CodeChange[] {
     return column
   }
   const features = columns.map(columnOf)
-  const [date, bug] = [columnOf('date'), columnOf('bug')]
+  const date = columnOf('date')
+  const bug = columnOf('bug')
   return lines
     .map((line) => {
       const cells = line.split(',').map(Number)

@@ -33,7 +33,8 @@ export function scoreOnline(changes: readonly CodeChange[], scoredFrom: number) 
     const those = scored.filter((each) => each.bad === bad)
     return those.filter(({ flagged }) => flagged === bad).length / Math.max(1, those.length)
   }
-  const [recallBad, recallGood] = [recall(true), recall(false)]
+  const recallBad = recall(true)
+  const recallGood = recall(false)
   return {
     scored,
     figures: {

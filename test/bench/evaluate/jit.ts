@@ -81,7 +81,8 @@ export async function evaluateJit(folder: string): Promise<Section> {
 
 function evaluateProject({ changes }: Project, others: readonly Project[]) {
   const start = Math.floor(changes.length * 0.8)
-  const [known, scored] = [changes.slice(0, start), changes.slice(start)]
+  const known = changes.slice(0, start)
+  const scored = changes.slice(start)
   const score = (scoreOf: (features: readonly number[]) => number): Scored[] =>
     scored.map(({ features, bad }) => ({ score: scoreOf(features), bad }))
   const byLines = score((features) => features[linesAdded]!)

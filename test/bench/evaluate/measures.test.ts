@@ -14,7 +14,8 @@ const scoredChanges = (lengthMax: number): fc.Arbitrary<Scored[]> =>
 await t.test('the area under the curve is the share of pairs in the right order', (t) => {
   fc.assert(
     fc.property(scoredChanges(30), (scored) => {
-      let [pairs, right] = [0, 0]
+      let pairs = 0
+      let right = 0
       for (const bad of scored.filter((each) => each.bad)) {
         for (const good of scored.filter((each) => !each.bad)) {
           pairs += 1

@@ -47,7 +47,8 @@ function samplesOf(text: string): readonly Sample[] {
 const millisOf = (time: string): number => Date.parse(`${time.slice(0, 19).replace(' ', 'T')}Z`)
 
 function rowsBetween(samples: readonly Sample[], from: string, to: string): Window {
-  const [begin, end] = [millisOf(from), millisOf(to)]
+  const begin = millisOf(from)
+  const end = millisOf(to)
   return {
     first: samples.findIndex(({ at }) => at >= begin),
     last: samples.findLastIndex(({ at }) => at <= end),

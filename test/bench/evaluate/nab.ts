@@ -171,7 +171,8 @@ function acrossHalves(series: readonly RatedSeries[], detect: Detect) {
   if (!other.some(({ windows }) => windows.length > 0)) return undefined
   const detectedWith = (known: readonly RatedSeries[], unseen: readonly RatedSeries[]) =>
     profiles.map((profile) => detect(best(known, profile, detect), unseen))
-  const [first, second] = [detectedWith(other, one), detectedWith(one, other)]
+  const first = detectedWith(other, one)
+  const second = detectedWith(one, other)
   const named = (half: readonly RatedSeries[]): string =>
     [...new Set(half.map(({ group }) => group))].join(', ')
   return {
@@ -195,7 +196,8 @@ function halves(
   const groups = [...new Set(series.map(({ group }) => group))]
     .map((group) => series.filter((each) => each.group === group))
     .sort((a, b) => windowsOf(b) - windowsOf(a))
-  const [one, other]: [RatedSeries[], RatedSeries[]] = [[], []]
+  const one: RatedSeries[] = []
+  const other: RatedSeries[] = []
   for (const group of groups) (windowsOf(one) <= windowsOf(other) ? one : other).push(...group)
   return [one, other]
 }

@@ -94,7 +94,8 @@ function originsOf(
 
 /** Shifts an issue to directly after the calm period. The two were recorded months apart. */
 function following({ times }: Metrics, issue: Metrics): Metrics {
-  const [begin = 0, end = 0] = [issue.times[0], times.at(-1)]
+  const begin = issue.times[0] ?? 0
+  const end = times.at(-1) ?? 0
   const interval = (issue.times[1] ?? begin) - begin
   return { ...issue, times: issue.times.map((at) => at - begin + end + interval) }
 }

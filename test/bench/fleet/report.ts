@@ -117,7 +117,8 @@ async function measure(
     await delay(idleMs)
     const idleShare = ((used() - usedAtRest) * 1000) / idleMs
     const { term } = await client.status()
-    const [usedBefore, beganMs] = [used(), performance.now()]
+    const usedBefore = used()
+    const beganMs = performance.now()
     for (let first = 0; first < readers; first += startsAtOnce) {
       const starts = Array.from({ length: startsAtOnce }, (_, n) => start(first + n))
       await Promise.all([...starts, ...(fleet.isBusy ? [write({ [freshPath()]: 1 })] : [])])

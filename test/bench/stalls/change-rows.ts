@@ -151,7 +151,9 @@ async function addKey(
 
 function passedCheck(): Row {
   const signer = generateSigner()
-  const [person, name, prefix] = ['analyser', 'staging', '/prod/checked/']
+  const person = 'analyser'
+  const name = 'staging'
+  const prefix = '/prod/checked/'
   return {
     name: 'pass a check that has read all values',
     covers: ['Changes.ReportCheck'],

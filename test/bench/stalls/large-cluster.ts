@@ -82,7 +82,8 @@ export async function startLargeCluster(directory: string, size: Size): Promise<
 }
 
 async function configure(directory: string, port: number): Promise<void> {
-  const [secretFile, tokenFile] = ['webhook.secret', 'exporter.token']
+  const secretFile = 'webhook.secret'
+  const tokenFile = 'exporter.token'
   for (const id of ['node-1', 'node-2', 'node-3']) {
     const inFolder = (name: string): string => path.join(directory, 'nodes', id, name)
     await writeFile(inFolder(secretFile), `whsec_${randomBytes(32).toString('base64')}`)

@@ -35,7 +35,9 @@ for (const { id } of genesis.nodes.slice(0, Math.floor(genesis.nodes.length / 2)
 const machine = createMachine(genesis, clusterId)
 const leaves = [...machine.genesisLeaves()]
 const written = new Map<string, number>()
-let [index, stateDigest, rules] = [0, '', '']
+let index = 0
+let stateDigest = ''
+let rules = ''
 
 function apply(command: Command): void {
   index += 1

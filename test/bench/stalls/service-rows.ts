@@ -5,7 +5,8 @@ import { keyOfNode, many, poster } from './change-rows.js'
 import type { ClusterDriver, Row } from './cluster-driver.js'
 
 /** Everything is under `/prod/`, where the rules of the large cluster allow it. */
-const [from, to] = ['/prod/fleet/blue/', '/prod/fleet/green/']
+const from = '/prod/fleet/blue/'
+const to = '/prod/fleet/green/'
 const folders = [from, to].flatMap((prefix) => many(500, (n) => `${prefix}s${n}/`))
 
 async function addServices(driver: ClusterDriver): Promise<void> {

@@ -178,7 +178,8 @@ async function measureBesidePeers(
 }
 
 async function measureHistory(entries: number): Promise<Measurements> {
-  const [short, long] = [await costsOfHistory(shortLog), await costsOfHistory(entries)]
+  const short = await costsOfHistory(shortLog)
+  const long = await costsOfHistory(entries)
   return {
     commandOfHistory: { value: long.commandCpuMs, beside: short.commandCpuMs, entries },
     restartOfHistory: { value: long.restartMs, beside: short.restartMs, entries },

@@ -54,10 +54,8 @@ await t.test(
 await t.test('a file is checked by itself, and against the log', async (t) => {
   const { log, url, exporting, file } = await served(t, small.note)
   const last = small.size - 1
-  const [first, again] = [
-    await exporting(url, '--out', 'out'),
-    await exporting(url, '--out', 'out'),
-  ]
+  const first = await exporting(url, '--out', 'out')
+  const again = await exporting(url, '--out', 'out')
   t.match(first.stdout, new RegExp(`^leaves 0 to ${last} of `), 'the range that --check names')
   t.match(again.stdout, /^no new leaves of /)
   const text = await readFile(file, 'utf8')

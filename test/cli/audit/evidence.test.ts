@@ -463,7 +463,8 @@ await t.test('after a restore, the list says where its log begins', async (t) =>
 
 await t.test('standing approvals from before the period, their uses, and ends', async (t) => {
   const harness = routineHarness()
-  const [shop, idle] = [new RoutineScene(harness, 'shop'), new RoutineScene(harness, 'idle')]
+  const shop = new RoutineScene(harness, 'shop')
+  const idle = new RoutineScene(harness, 'idle')
   idle.allow()
   shop.allow({ perDay: 7 })
   shop.allow()

@@ -189,7 +189,8 @@ const rows: Readonly<Record<string, Row>> = {
   },
   'a rollback has closed the change that waited for the bake time': {
     async arrange({ set }) {
-      const [first, id] = [await set(2), await set(3)]
+      const first = await set(2)
+      const id = await set(3)
       assert.match(await printed(`show ${id}`), /rollback would make this change stale/)
       assert.match(await printed(`rollback ${first}`), new RegExp(`closes .*${id.slice(0, 8)}`))
       return shown(id)
@@ -200,7 +201,8 @@ const rows: Readonly<Record<string, Row>> = {
   },
   'a fix waits behind a rollout': {
     async arrange({ set }) {
-      const [rollout, id] = [await set(2, staged), await set(3, staged)]
+      const rollout = await set(2, staged)
+      const id = await set(3, staged)
       return { ...(await shown(id)), states: { [rollout]: 'ROLLED_BACK', [id]: 'running' } }
     },
     follow: 'revise',

@@ -117,7 +117,8 @@ await t.test('values that never reached their last stage come back in stages', a
 await t.test('changes are rolled back one after the other, newest first', async (t) => {
   const { activate, finish, pass, view, content } = await cluster(t)
   await finish(set(1))
-  const [older, newer] = [await finish(set(2)), await finish(set(3))]
+  const older = await finish(set(2))
+  const newer = await finish(set(3))
   await pass(16)
   t.same((await view(older)).wayBack?.first, [newer])
   await activate(`rollback ${newer} --propose`)

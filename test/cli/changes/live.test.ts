@@ -146,7 +146,8 @@ await t.test('an import fails if its active change is rolled back while it waits
 })
 
 await t.test('a rollback is finished when the units have the old values', async (t) => {
-  const [some, all] = [{ ...partly, of: 'rollback' } as const, adoption(3, [], { of: 'rollback' })]
+  const some = { ...partly, of: 'rollback' } as const
+  const all = adoption(3, [], { of: 'rollback' })
   const back = await cs(`rollback ${id} --as bob`, some)
   t.match(back.stderr, /old values on 2 of 3.*\n.*incident show \w+ --wait/)
   t.equal((await cs(`show ${id} --wait 1d`, all)).exit, 17)

@@ -71,7 +71,8 @@ async function write(at: string, value: object): Promise<EntryView> {
   return (await honest.get(at)).value
 }
 
-const [stolen, current] = [await generateIdentity(), await generateIdentity()]
+const stolen = await generateIdentity()
+const current = await generateIdentity()
 const service = { name: 'shop', reads: [], calls: [] }
 const old = await write('/sys/services/shop', { ...service, recipient: stolen.recipient })
 await write('/sys/services/shop', { ...service, recipient: current.recipient })

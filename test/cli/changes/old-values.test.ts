@@ -49,7 +49,8 @@ const entryAt = async (path: string): Promise<EntryView> => (await honest.get(pa
 await activate(`--set ${at}=${mail('elsewhere', 1)}`)
 const earlier = await entryAt(at)
 await activate(`--set ${at}=${mail('ours', 1)} --set /prod/copy=${mail('elsewhere', 1)}`)
-const [current, copy] = [await entryAt(at), await entryAt('/prod/copy')]
+const current = await entryAt(at)
+const copy = await entryAt('/prod/copy')
 const wanted = `--set ${at}=${mail('elsewhere', 2)}`
 const id = await propose(wanted)
 

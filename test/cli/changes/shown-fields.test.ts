@@ -218,7 +218,8 @@ await t.test('the risk that is shown is that of the report that an approval name
 
 await t.test('a change that the node misrepresents is not shown', async (t) => {
   const { harness } = setup
-  const [asked, other] = [harness.propose({ by: 'alice' }), harness.propose({ by: 'alice' })]
+  const asked = harness.propose({ by: 'alice' })
+  const other = harness.propose({ by: 'alice' })
   harness.report('analyser', asked.changeId, 'high')
   const show = async (value: ChangeView): Promise<string> => {
     const getChange = () => Promise.resolve({ value, revision: 1 })

@@ -182,10 +182,8 @@ await t.test('the pass of one program is no verdict while another is still tryin
 })
 
 await t.test('the last line of an approval repeats that a trial has failed', async (t) => {
-  const [one, two] = [
-    await propose('--set', '/prod/web/one=1'),
-    await propose('--set', '/prod/web/two=1'),
-  ]
+  const one = await propose('--set', '/prod/web/one=1')
+  const two = await propose('--set', '/prod/web/two=1')
   for (const id of [one, two]) await answer(id, 'web', 'fail', failed)
   const last = /The trial of web failed, and you have approved \w{8} all the same\..*\n$/
   t.match((await cs('approve', one, two, '--as', 'bob', '--yes')).stderr, last)
@@ -214,7 +212,8 @@ await t.test('many services are folded, and a failure comes first', async (t) =>
 })
 
 await t.test('a node can neither improve a result, nor move it', async (t) => {
-  const [id, other] = [await proposeOne(), await proposeOne()]
+  const id = await proposeOne()
+  const other = await proposeOne()
   await answer(id, 'web', 'fail', failed)
   const view = await change(id)
   const trialsWith = (fields: object) =>

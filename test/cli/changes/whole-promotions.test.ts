@@ -10,7 +10,8 @@ import type { Ran, TerminalOptions } from '../terminal.js'
 
 const shop = await Shop.open(t.testdir({}))
 await writeFile(path.join(shop.folder, 'word'), 'an-invented-word')
-const [from, to] = ['/prod/test/', '/prod/live/']
+const from = '/prod/test/'
+const to = '/prod/live/'
 const seal = (at: string): string => `--seal ${at}=word --for shop`
 const pass = () => tick(shop.client, path.join(shop.folder, 'c'))
 await pass()
@@ -38,7 +39,8 @@ const needs = (place: string): object => ({ exit: 2, stderr: `--leave-out ${plac
 
 await t.test('the rename of a secret', async (t) => {
   const id = await shop.change(`--delete ${from}a/PASS ${seal(`${from}a/WORD`)}`)
-  const [line, warning] = [`--promote ${id}`, `It leaves out secrets (${to}a/WORD)`]
+  const line = `--promote ${id}`
+  const warning = `It leaves out secrets (${to}a/WORD)`
   t.match(await propose(line), needs(`${to}a/WORD`), '--yes is no answer')
   t.match((await propose(line, { answers: ['n'] })).stderr, 'Nothing was sent')
   t.match(await propose(line, { answers: ['y'] }), { exit: 0, stderr: warning })
@@ -120,7 +122,8 @@ await t.test('the other parts of a split change, also unreadable ones', async (t
     id === second
       ? Promise.reject(new CountersignError('NOT_A_READER', 'No.'))
       : shop.client.getChange(id, options)
-  const [client, rest] = [{ ...shop.client, getChange }, `rest-of:${first.slice(0, 8)}`]
+  const client = { ...shop.client, getChange }
+  const rest = `rest-of:${first.slice(0, 8)}`
   t.match(await propose(`--promote ${first}`, { client }), needs(rest))
   t.equal((await propose(`--promote ${first} --leave-out ${rest}`, { client })).exit, 0)
 })

@@ -54,7 +54,8 @@ async function clusterAt(level: number) {
   }
 }
 
-const [older, latest] = [await clusterAt(10), await clusterAt(11)]
+const older = await clusterAt(10)
+const latest = await clusterAt(11)
 /** A lone machine has no receipts, so this is how far the gate gets with an approval that it accepts. */
 const accepted = { exit: 8, json: { error: { message: /NOT_CERTIFIED/ } } }
 
@@ -150,7 +151,8 @@ await t.test('where that does not hold, the approvers read it', async (t) => {
 
 await t.test('a twin that was open at the veto does not pass', async (t) => {
   const { cs, gate, approve } = older
-  const [first, twin] = [idOf(await gate('t')), idOf(await gate('t', ['--name', 'mirror']))]
+  const first = idOf(await gate('t'))
+  const twin = idOf(await gate('t', ['--name', 'mirror']))
   await cs(['reject', first, '--as', 'alice', '--reason', 'It skips the fraud check'])
   const refused = { exit: 12, json: { error: { details: { changeId: first } } } }
   t.match(await gate('t', ['--name', 'mirror']), refused, 'nobody waits for it')

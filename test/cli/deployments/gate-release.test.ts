@@ -108,7 +108,9 @@ await t.test('a release and its new images are one change, which every retry fin
 })
 
 await t.test('an older job is superseded, and going back is asked for once', async (t) => {
-  const [one, two, three] = [manifestOf('web:1'), manifestOf('web:2'), manifestOf('web:3')]
+  const one = manifestOf('web:1')
+  const two = manifestOf('web:2')
+  const three = manifestOf('web:3')
   const first = await approved(release('b', one))
   const second = await approved(release('b', two))
   const old = await release('b', one, ['--commit', 'other'])
@@ -123,7 +125,9 @@ await t.test('an older job is superseded, and going back is asked for once', asy
 })
 
 await t.test('a release that was overtaken before its approval is superseded too', async (t) => {
-  const [one, two, three] = [manifestOf('web:1'), manifestOf('web:2'), manifestOf('web:3')]
+  const one = manifestOf('web:1')
+  const two = manifestOf('web:2')
+  const three = manifestOf('web:3')
   const overtaken = meanwhile(() => approved(release('c', two)))
   t.match(await release('c', one, ['--wait', '1h'], overtaken), superseded)
   t.match(await release('c', one), superseded)
@@ -137,7 +141,8 @@ await t.test('a release that was overtaken before its approval is superseded too
 })
 
 await t.test('a rollback restores the previous release and removes the new images', async (t) => {
-  const [one, two] = [manifestOf('web:1'), manifestOf('web:2')]
+  const one = manifestOf('web:1')
+  const two = manifestOf('web:2')
   await approved(release('d', one))
   const bad = await approved(release('d', two))
   t.equal((await cs(['rollback', bad, '--as', 'carol'])).exit, 0)

@@ -453,7 +453,8 @@ function queued(value: string, how?: How): Promise<{ job: Promise<Ran> }> {
 await inNewCluster('an approved tag gets through, and the newest build follows it', async (t) => {
   await tag('v1')
   await review()
-  const [second, third] = [await queued('v2'), await queued('v3')]
+  const second = await queued('v2')
+  const third = await queued('v3')
   t.match(await second.job, { exit: 19 })
   t.equal(states(), 'ACTIVE APPROVED WITHDRAWN WITHDRAWN OPEN OPEN')
   await stand()

@@ -52,7 +52,8 @@ await t.test(
     git(['init', '--quiet'])
     git(['fast-import', '--quiet'], commits.join(''))
     const ids = git(['rev-list', 'main']).trim().split('\n')
-    const [last = '', first = ''] = [ids[0], ids.at(-1)]
+    const last = ids[0] ?? ''
+    const first = ids.at(-1) ?? ''
     const release = (name: string, commit: string): Promise<string> => {
       const manifest = JSON.stringify(web({ container: { image: imageOf(name) } }))
       return ask(['-', '--manifest', '--for', 'prod/shop'], commit, manifest)

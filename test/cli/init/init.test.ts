@@ -167,7 +167,8 @@ await t.test('what is there is never touched', async (t) => {
 
 await t.test('with --if-missing, what is left of a founded cluster may start', async (t) => {
   const volumes = t.testdir({ operator: {}, 'node-1': {}, 'node-2': {} })
-  const [first, second] = [path.join(volumes, 'node-1/node'), path.join(volumes, 'node-2/node')]
+  const first = path.join(volumes, 'node-1/node')
+  const second = path.join(volumes, 'node-2/node')
   const init = () =>
     run(
       [

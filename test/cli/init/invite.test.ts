@@ -108,7 +108,9 @@ const expecting = '--expect-people bob,carol --expect-nodes 1'
 
 await t.test('at a terminal, the founder removes a thief who took a name first', async (t) => {
   const { init, join, folderOf, codesIn, root } = setup(t)
-  const [everybody, wrong, late] = [gate<string>(), gate<string>(), gate<string>()]
+  const everybody = gate<string>()
+  const wrong = gate<string>()
+  const late = gate<string>()
   const shown = gate<null>()
   const confirm = (): Promise<string> => {
     shown.open(null)
@@ -120,7 +122,8 @@ await t.test('at a terminal, the founder removes a thief who took a name first',
   })
   const thief = await join('thief', alice.token, 'bob')
   await alice.says(new RegExp(thief.code))
-  const [bob, carol] = [await join('bob', alice.token), await join('carol', alice.token)]
+  const bob = await join('bob', alice.token)
+  const carol = await join('carol', alice.token)
   for (const { code } of [bob, carol]) await alice.says(new RegExp(code))
   everybody.open('')
   wrong.open(thief.code.toLowerCase())
@@ -159,7 +162,8 @@ await t.test(
     ] as const) {
       t.match((await (await join('eve', first.token, person)).ended).stderr, why)
     }
-    const [thief, bob] = [await join('thief', first.token, 'bob'), await join('bob', first.token)]
+    const thief = await join('thief', first.token, 'bob')
+    const bob = await join('bob', first.token)
     t.match(await first.ended, {
       exit: 2,
       stderr: /Several keys claim to be bob.*Nothing was created/,
@@ -182,7 +186,8 @@ await t.test(
   'a joiner who was away gets the files from a later run, with the same key',
   async (t) => {
     const { init, join, start, host, codesIn } = setup(t)
-    const [leave, stop] = [new AbortController(), new AbortController()]
+    const leave = new AbortController()
+    const stop = new AbortController()
     const alice = await init(expecting, { interrupt: stop.signal })
     const bob = await join('bob', alice.token, 'bob', { interrupt: leave.signal })
     await alice.says(new RegExp(bob.code))
@@ -203,7 +208,8 @@ await t.test(
 
 await t.test('a key cannot return with other accounts', async (t) => {
   const { init, start } = setup(t)
-  const [leave, stop] = [new AbortController(), new AbortController()]
+  const leave = new AbortController()
+  const stop = new AbortController()
   const alice = await init(expecting, { interrupt: stop.signal })
   const line = `join ${alice.token} --as bob --account`
   const first = await start('bob', `${line} email:other@example.com`, { interrupt: leave.signal })

@@ -2,7 +2,9 @@ import t from 'tap'
 import { agreedOn } from '../../../src/cli/join/learn-members.js'
 import { nodeOf } from '../../core/approval/example.js'
 
-const [one, two, stranger] = [nodeOf('node-1'), nodeOf('node-2'), nodeOf('stranger')]
+const one = nodeOf('node-1')
+const two = nodeOf('node-2')
+const stranger = nodeOf('stranger')
 const members = [one, two]
 
 await t.test('one node can neither add a member nor change or hide one', (t) => {

@@ -23,7 +23,8 @@ function installation(t: Test) {
         if (job) require('node:diagnostics_channel').channel('countersign:work-done').publish(job)`,
     },
   })
-  const [bundle, cache] = [path.join(root, 'bundle'), path.join(root, 'code-cache')]
+  const bundle = path.join(root, 'bundle')
+  const cache = path.join(root, 'code-cache')
   fs.chmodSync(bundle, 0o755)
   const files = () => (fs.existsSync(cache) ? fs.readdirSync(cache) : []).sort()
   return {

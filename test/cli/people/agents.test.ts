@@ -95,7 +95,8 @@ await t.test('a key is registered', withoutOpenSsh, async (t) => {
   })
 
   await t.test('as the first of several public keys that the agent can sign with', async (t) => {
-    const [absent, unfit] = [await agent.keygen('gone'), await agent.keygen('p256', '-t', 'ecdsa')]
+    const absent = await agent.keygen('gone')
+    const unfit = await agent.keygen('p256', '-t', 'ecdsa')
     await agent.add(unfit)
     const others = await Promise.all([absent, unfit].map((each) => readFile(`${each}.pub`, 'utf8')))
     const list = path.join(workingDirectory, 'authorized_keys')
@@ -122,7 +123,8 @@ await t.test('a key is registered', withoutOpenSsh, async (t) => {
       const SSH_AUTH_SOCK = await cardBefore(t, agent.socket, bytesMax)
       return (...more: string[]) => keyNew(['fay', '--from-ssh', line, ...more], { SSH_AUTH_SOCK })
     }
-    const [small, large] = [await withCard(512), await withCard(2048)]
+    const small = await withCard(512)
+    const large = await withCard(2048)
     t.match((await small()).stderr, /not a test message of 41\d{3} bytes[^]*Use a key file/)
     t.match((await small('--uses', 'approve')).stderr, 'not a test message of 1536 bytes')
     t.match((await large()).stderr, '--uses approve')

@@ -134,7 +134,8 @@ await t.test('what cannot be looked up is said, and holds up no removal', async 
   )
   const count = async (): Promise<number> => (await client.listChanges()).value.length
   const before = await count()
-  const [history, list] = [client.history.bind(client), client.list.bind(client)]
+  const history = client.history.bind(client)
+  const list = client.list.bind(client)
   client.history = async (at, query) => {
     if (at !== '/prod/till/b') return history(at, query)
     t.ok((await count()) > before, 'the removal is proposed first')

@@ -149,7 +149,8 @@ await t.test(
     )
     const bold = (part: string) => `*${part}*`
     t.same(of(2000, 2500, { ...plainStyle, bold }), ['    - 2000', '    + 2500'])
-    const [limit, other] = ['60 s for 東京 each', '90 s for 大阪 each']
+    const limit = '60 s for 東京 each'
+    const other = '90 s for 大阪 each'
     t.same(of(limit, other, { ...plainStyle, bold }), [
       '    - "*60* s for *東京* each"',
       '    + "*90* s for *大阪* each"',

@@ -226,10 +226,8 @@ await t.test('both sides of a file are what its reader gets', async (t) => {
       anySettings,
       anyLayout,
       async (old, oldLayout, set, newLayout) => {
-        const [active, written] = [
-          { ...old, ...oldLayout },
-          { ...set, ...newLayout },
-        ]
+        const active = { ...old, ...oldLayout }
+        const written = { ...set, ...newLayout }
         for (const { lines, syntax } of splitIntoFiles(await review(active, written)).files) {
           for (const [other, values] of [
             ['+', active],

@@ -148,7 +148,8 @@ function checkEveryOrder(t: Test, start: StateMachineHarness, parts: readonly st
 const rename = 'services rename shop store'
 
 await t.test('both names stay guarded in every order of a rename', async (t) => {
-  const [harness, folder] = [guardedShop(), t.testdir({})]
+  const harness = guardedShop()
+  const folder = t.testdir({})
   const preparation = partsOf(await run(harness, folder, rename))
   checkEveryOrder(t, harness, preparation)
   for (const id of preparation) {
@@ -187,7 +188,8 @@ await t.test('the guards go last in every order of a retirement', async (t) => {
 })
 
 await t.test('a rename does not renew a suspended standing approval', async (t) => {
-  const [harness, at] = [guardedShop({}), '/sys/standing/off']
+  const harness = guardedShop({})
+  const at = '/sys/standing/off'
   const suspended = write(harness, { [at]: guards[at] ?? null })
   t.equal(outcome(harness.reject('bob', suspended)), 'ACTIVE')
   approve(harness, ...partsOf(await run(harness, t.testdir({}), rename)))
@@ -208,7 +210,8 @@ const only = (at: string): Record<string, Json> => ({ [at]: guards[at] ?? null }
 const switchOff = (name: string): string => `propose --set /prod/${name}/CHECKOUT=false`
 
 await t.test('a kill switch that is used after any part of a rename is not lost', async (t) => {
-  const [start, folder] = [guardedShop(only('/sys/standing/off')), t.testdir({})]
+  const start = guardedShop(only('/sys/standing/off'))
+  const folder = t.testdir({})
   const parts = partsOf(await run(start, folder, rename, 1))
   const copy = parts.findIndex((id) => start.change(id).kind === 'config')
   for (let done = 0; done <= copy; done += 1) {
@@ -249,10 +252,8 @@ await t.test(
   'a copy is not approved while a required check reads only the old folder',
   async (t) => {
     const lint = { id: 'lint', paths: ['/prod/**'], checks: [{ name: 'nginx', by: ['runner'] }] }
-    const [harness, folder] = [
-      guardedShop({ '/sys/policies/lint': json(policy(lint)) }),
-      t.testdir({}),
-    ]
+    const harness = guardedShop({ '/sys/policies/lint': json(policy(lint)) })
+    const folder = t.testdir({})
     const proposed = await run(harness, folder, rename)
     t.match(proposed.stdout, 'let it read /prod/store/ too')
     const parts = partsOf(proposed)
@@ -279,13 +280,15 @@ await t.test('a value that is added after any part of a retirement keeps its gua
 })
 
 await t.test('a retirement is not approved once a unit runs again', async (t) => {
-  const [harness, folder] = [guardedShop({}), t.testdir({})]
+  const harness = guardedShop({})
+  const folder = t.testdir({})
   const line = approving(partsOf(await run(harness, folder, retire)))
   t.match(refusalOf(await run(harness, folder, line, 1)), '1 replica of shop still runs')
 })
 
 await t.test('a rename in the order of release 0.4 is finished with its guards', async (t) => {
-  const [at, folder] = ['/sys/policies/cards', t.testdir({})]
+  const at = '/sys/policies/cards'
+  const folder = t.testdir({})
   // That release began with the same two parts as an unguarded rename, and copied the rules afterwards.
   const plain = guardedShop({})
   const ids = partsOf(await run(plain, folder, rename, 1))

@@ -53,7 +53,8 @@ const { client, cli, placed, propose, approve, change, stateOf, get } = await fo
 await t.test('both changes become active, and one is rolled back alone', async (t) => {
   const file = (hers: string, his: string): string =>
     `port: 1\n${hers}db:\n  user: a\n${his}  host: b\nlevel: 2\n`
-  const [hers, his] = ['on: no\n', '  share: 1.0\n']
+  const hers = 'on: no\n'
+  const his = '  share: 1.0\n'
   await approve(await propose('alice', 'both.yaml', file('', '')))
   const first = await propose('alice', 'both.yaml', file(hers, ''))
   const second = await propose('bob', 'both.yaml', file('', his))

@@ -46,7 +46,8 @@ await t.test(
     const right = await onNewMachine('bob', '/prod/b/', 'password: guess-me-1\n')
     const wrong = await onNewMachine('bob', '/prod/b/', 'password: guess-me-2\n')
     for (const line of ['drift --as bob', 'import --yes', 'pull --as bob']) {
-      const [one, other] = [await right.run(line), await wrong.run(line)]
+      const one = await right.run(line)
+      const other = await wrong.run(line)
       t.equal(one.stdout + one.stderr, other.stdout + other.stderr)
       t.same([one.exit, other.exit], [4, 4], line)
     }

@@ -35,7 +35,8 @@ const server = createServer((request, response) => {
     const sent = JSON.parse(text || '{}') as { state: string; body: string }
     const [, kind, key = ''] =
       /(branches|statuses|pulls|issues\/comments|issues)\/(\w+)/.exec(request.url ?? '') ?? []
-    const [id, user] = [Number(key), { id: 1 }]
+    const id = Number(key)
+    const user = { id: 1 }
     const answer = (value: unknown) =>
       response.setHeader('content-type', 'application/json').end(JSON.stringify(value))
     const isRefused = kind === 'pulls' ? forge.refusesReads : forge.refusesWrites
@@ -314,7 +315,8 @@ await t.test('a change is revised when its secret differs, whatever the commit',
     'propose --set-file /sys/services/shop=service.json --title s --as alice --yes',
   )
   await approve(String(added.json.result['changeId']))
-  const [more, files] = [' --seal-secrets shop', 'DB_PASSWORD=correct-horse-battery\n']
+  const more = ' --seal-secrets shop'
+  const files = 'DB_PASSWORD=correct-horse-battery\n'
   const { id } = await job(15, 'l', 'DB_PASSWORD=green-leaves-falling\n', { more, commit: 3 })
   t.match(await job(15, 'l', files, { more, commit: 3 }), { id, change: { revision: 2 } })
   t.notMatch(comments.get(15), 'correct-horse')

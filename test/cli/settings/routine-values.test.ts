@@ -105,7 +105,8 @@ await t.test('--rewrite waits for the end', async (t) => {
 })
 
 await t.test('--promote neither copies nor undoes routine changes', async (t) => {
-  const [from, to] = ['/prod/test/', '/prod/live/']
+  const from = '/prod/test/'
+  const to = '/prod/live/'
   await shop.change(
     ['flag=true', 'level=info', 'pool=1', 'size=1'].map((one) => `--set ${from}${one}`).join(' '),
   )

@@ -83,7 +83,8 @@ class History {
       this.#clone,
     ]
     for (let step = 0; step < steps; step += 1) {
-      const [move, held] = [this.#random.pick(moves), this.#random.pick(this.#held)]
+      const move = this.#random.pick(moves)
+      const held = this.#random.pick(this.#held)
       this.log.push(`${move.name} by ${held.person}: ${JSON.stringify(await held.copy.read())}`)
       await move.call(this, held)
     }
@@ -107,7 +108,8 @@ class History {
     if (name !== 'zone' && this.#random.chance(0.3)) mapping.delete(name)
     else mapping.set(name, `v${(this.#count += 1)}`)
     await held.copy.write(document.toString())
-    const [after, active] = [await valuesIn(held), await this.#shop.values(below)]
+    const after = await valuesIn(held)
+    const active = await this.#shop.values(below)
     for (const one of differing(before, after)) {
       // An edit that undoes another one, or meets the cluster's value, may leave nothing to keep.
       const isNew =
@@ -128,14 +130,16 @@ class History {
       return
     }
     if (changeOf(ran) !== '') this.#active.push(await this.#shop.approve(changeOf(ran)))
-    const [own, active] = [await valuesIn(held), await this.#shop.values(below)]
+    const own = await valuesIn(held)
+    const active = await this.#shop.values(below)
     for (const name of held.edited)
       if (name in own) assert.equal(active[name], own[name], `${name} is imported`)
     held.edited.clear()
   }
 
   async #pull(held: Held): Promise<void> {
-    const [text, before] = [await held.copy.read(), await valuesIn(held)]
+    const text = await held.copy.read()
+    const before = await valuesIn(held)
     const ran = await held.copy.run('pull --json')
     if (ran.exit !== 0) {
       assert.equal(ran.json.error.code, 'EDIT_CONFLICT', ran.stdout)
@@ -144,7 +148,8 @@ class History {
       succeeded(await held.copy.run(`pull ${paths.map((one) => `--use-file ${one}`).join(' ')}`))
       seen.add('a question')
     }
-    const [after, active] = [await valuesIn(held), await this.#shop.values(below)]
+    const after = await valuesIn(held)
+    const active = await this.#shop.values(below)
     for (const name of differing(before, after)) {
       assert(name.startsWith(held.file), `${name} belongs in this file`)
       assert(!held.edited.has(name), `the edit of ${name} stays`)

@@ -251,7 +251,8 @@ class History {
 
   async #pipeline(): Promise<void> {
     const name = this.#random.pick(names)
-    const [at, value] = [below + name, this.#newValue(name)]
+    const at = below + name
+    const value = this.#newValue(name)
     if (this.#cluster[name] === value) return
     const deletes = this.#mayDelete(name) && name in this.#cluster
     this.#active.push(

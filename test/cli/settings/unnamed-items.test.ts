@@ -6,7 +6,9 @@ import { Shop, succeeded, type Copy } from './two-copies.js'
 
 const folder = t.testdir()
 const shop = await Shop.open(folder)
-const [one, two, newer] = ['Zk3-uW8p-r41Ta', 'Zk3-uW8p-r41Tb', 'Zk3-uW8p-r41Tc'] as const
+const one = 'Zk3-uW8p-r41Ta'
+const two = 'Zk3-uW8p-r41Tb'
+const newer = 'Zk3-uW8p-r41Tc'
 const a = { host: 'a', password: one }
 const b = { host: 'b', password: two }
 const identity = `--identity ${shop.identityFile}`

@@ -19,7 +19,8 @@ const method: Method<null, null> = {
   response: nothing,
 }
 const answered: AttemptOutcome = { kind: 'answered', bytes: new Uint8Array() }
-const [one, other] = ['127.0.0.1:1', '127.0.0.1:2']
+const one = '127.0.0.1:1'
+const other = '127.0.0.1:2'
 
 /** Returns the milliseconds that each attempt was given. `outcomeOf` replaces the network, so nothing is dialled. */
 async function attemptsOf(

@@ -10,11 +10,9 @@ import { silentListener } from './silent-listener.js'
 await t.test(
   'the others are dialled before anybody calls there, the lost one is not',
   async (t) => {
-    const [lost, other, third] = [
-      await silentListener(t),
-      await silentListener(t),
-      await silentListener(t),
-    ]
+    const lost = await silentListener(t)
+    const other = await silentListener(t)
+    const third = await silentListener(t)
     const connections = new Connections({ plaintext: true })
     t.teardown(() => {
       connections.close()

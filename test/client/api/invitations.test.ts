@@ -146,7 +146,8 @@ await t.test('a request brings only a trial key that its key has signed', async 
   const service = { kind: 'service', scope: ['/prod/shop/**'], uses: ['report'] } as const
   const terms = { ...member.terms, id: 'shop', groups: [], program: service }
   const holder = { clusterId: digest('a'), person: 'shop', nowMs: 1.7e12 }
-  const [signer, second] = [generateSigner(), generateSigner()]
+  const signer = generateSigner()
+  const second = generateSigner()
   const key = await makeKeyRequest(holder, signer, ['report'])
   const trialKey = await makeKeyRequest(holder, second, ['check'])
   const content = { key, ...(await signRecipient(replaces, signer)) }

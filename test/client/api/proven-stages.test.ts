@@ -96,7 +96,8 @@ await t.test('a replacement and its rollback are proven like any other change', 
     [early, [1, 2, 1, 3, 1]],
     [undefined, [1, 1, 1]],
   ] as const) {
-    const [cursor, told] = [cursorOf(harness), await toldTo(harness, reader)]
+    const cursor = cursorOf(harness)
+    const told = await toldTo(harness, reader)
     t.same(
       told.map((batch) => [cursor.takes(batch), batch.written[0]?.content]),
       values.map((value) => [true, { kind: 'value', value }]),
@@ -121,7 +122,8 @@ for (const [level, outcome, values] of [
       ])
       harness.tick(5 * minute)
       harness.certify()
-      const [cursor, told] = [cursorOf(harness), await toldTo(harness, undefined)]
+      const cursor = cursorOf(harness)
+      const told = await toldTo(harness, undefined)
       t.same(
         told.map((batch) => [cursor.takes(batch), batch.written[0]?.content]),
         values.map((value) => [true, { kind: 'value', value }]),

@@ -28,7 +28,8 @@ await t.test('an edge is found behind five silent nodes', async (t) => {
   t.equal(expected.value.length, 1)
 
   // The library reads locally at once. The file agent first asks for the leader.
-  const [library, agent] = [clientOf(nodes), clientOf(nodes)]
+  const library = clientOf(nodes)
+  const agent = clientOf(nodes)
   const [listed] = await Promise.all([
     library.list('/prod/', local),
     t.rejects(agent.list('/prod/'), { code: 'ASK_A_NODE' }),

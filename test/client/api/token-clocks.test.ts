@@ -141,7 +141,8 @@ await t.test('a leader that is days ahead serves nobody, and the others do', asy
 })
 
 await t.test('a jump of years while it runs stops no read', async (t) => {
-  const [realNow, aheadMs] = [Date.now, [0]]
+  const realNow = Date.now
+  const aheadMs = [0]
   t.teardown(() => void (Date.now = realNow))
   const { client } = await served(t, aheadMs)
   for (const jumpMs of [-2 * year, 0, 2 * year, 0]) {

@@ -36,7 +36,8 @@ for (const [what, squat] of Object.entries(squats)) {
   })
 
   await t.test(`a courier whose ${what} is taken still proposes the change`, async (t) => {
-    const [there, here] = [await grpcHarness(t), await grpcHarness(t)]
+    const there = await grpcHarness(t)
+    const here = await grpcHarness(t)
     there.cluster.harness.carry({ by: 'alice', set: { '/prod/pool': 4 } }, ['bob', 'carol'])
     const { harness } = here.cluster
     const ids = { clusterId: harness.clusterId, sourceId: there.cluster.harness.clusterId }

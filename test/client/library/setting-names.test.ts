@@ -47,7 +47,8 @@ function open(): { config: LiveConfig; set: (name: string, value?: Json) => Prom
   return {
     config,
     set(name, value) {
-      const [at, revision] = [config.pathOf(name), values.revision + 1]
+      const at = config.pathOf(name)
+      const revision = values.revision + 1
       values = values.with(
         new Map([[at, value === undefined ? null : { value, revision }]]),
         revision,

@@ -120,10 +120,8 @@ await t.test('a change over a value without a receipt is not taken for the first
 
 await t.test('a foreign or binary secret is held back, and a wrong identity fails', async (t) => {
   const cluster = await shopCluster(t)
-  const [{ identity, seal }, billing] = [
-    await cluster.register('shop'),
-    await cluster.register('billing'),
-  ]
+  const { identity, seal } = await cluster.register('shop')
+  const billing = await cluster.register('billing')
   cluster.write(first)
   await seal('TOKEN', 'quince')
   await billing.seal('CARD', 'pear')
@@ -157,7 +155,8 @@ await t.test('a unit that gets no receipt keeps its values, and tries again', as
 
 await t.test('an earlier value is believed only by its own receipt', async (t) => {
   const cluster = await shopCluster(t)
-  const [older, newer] = [cluster.write(first), cluster.write({ POOL: 2 })]
+  const older = cluster.write(first)
+  const newer = cluster.write({ POOL: 2 })
   const running = await cluster.start()
   const receipt = cluster.node.receipt.bind(cluster.node)
   cluster.node.receipt = (id, how) => receipt(id === newer ? older : id, how)

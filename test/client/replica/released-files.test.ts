@@ -45,7 +45,8 @@ async function testScene(
       unpack(cluster, path.join(root, 'cluster'), closedAddress)
       unpack(packed, path.join(root, scene), closedAddress)
       // Earlier values expire after a day, so both clocks go on from the time of the recording.
-      const [realNow, agoMs] = [performance.now.bind(performance), Date.now() - recordedAt]
+      const realNow = performance.now.bind(performance)
+      const agoMs = Date.now() - recordedAt
       performance.now = () => realNow() - agoMs
       t.teardown(() => void (performance.now = realNow))
       const beganMs = performance.now()

@@ -44,7 +44,8 @@ await t.test(
 )
 
 await t.test('a program that refuses a restored value keeps the lost one', async (t) => {
-  const [lost, restored] = [await shopCluster(t), await shopCluster(t)]
+  const lost = await shopCluster(t)
+  const restored = await shopCluster(t)
   for (const cluster of [lost, restored]) cluster.write({ HOST: 'a' })
   for (const cluster of [lost, restored]) cluster.write({ DB: 'old' })
   lost.write({ DB: 'new' })

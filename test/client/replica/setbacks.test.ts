@@ -52,7 +52,8 @@ async function newReplica(
         undoes === undefined
           ? ({ kind: 'change' } as const)
           : ({ kind: 'rollback', undoes } as const)
-      const [changeId, base] = [String(revision), values.get(path)?.revision ?? 0]
+      const changeId = String(revision)
+      const base = values.get(path)?.revision ?? 0
       group.push({ ...terms, path, changeId, revision, deliveredAt: revision, value, group, base })
       if (value === null) values.delete(path)
       else values.set(path, value)

@@ -91,7 +91,9 @@ export function testReplica(
   }: Partial<ReplicaLoopOptions> & { readonly everyMs?: number } = {},
 ) {
   const clock = new TestClock()
-  const [reports, problems, used]: [ReplicaReport[], string[], unknown[]] = [[], [], []]
+  const reports: ReplicaReport[] = []
+  const problems: string[] = []
+  const used: unknown[] = []
   const world = {
     isDown: false,
     needsValues: false,

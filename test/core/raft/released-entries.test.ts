@@ -46,7 +46,8 @@ function restarted(disk: Disk): LoneNode {
 
 await t.test('a log that has released entries answers as one that holds them', (t) => {
   const disk = new Disk(3000)
-  const [released, whole] = [new Log(disk.entries, undefined, disk.read), new Log(disk.entries)]
+  const released = new Log(disk.entries, undefined, disk.read)
+  const whole = new Log(disk.entries)
   for (const log of [released, whole]) {
     log.release(at(2500), 10 * payloadBytes)
     log.purge(at(701))

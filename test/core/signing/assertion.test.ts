@@ -68,7 +68,8 @@ await t.test('every case has its answer, with each library of Ed25519', (t) => {
 await t.test('no bit of a signature can be changed', (t) => {
   for (const algorithm of authenticatorAlgorithms) {
     const key = new SoftAuthenticator(algorithm, 'bits')
-    const [publicKey, signature] = [publicKeyOf(key.description), key.sign(message)]
+    const publicKey = publicKeyOf(key.description)
+    const signature = key.sign(message)
     t.ok(verifyStrict(publicKey, message, signature), algorithm)
     const kept = [...signature.keys()].filter((at) =>
       verifyStrict(publicKey, message, signature.with(at, signature[at]! ^ (1 << (at % 8)))),
@@ -113,7 +114,8 @@ await t.test('the high s that is refused here is one that OpenSSL takes', (t) =>
 
 await t.test('a preview is signed like a message, and is none', (t) => {
   const key = new SoftAuthenticator('webauthn-es256', 'preview')
-  const [publicKey, signature] = [publicKeyOf(key.description), key.sign(previewBytes(message))]
+  const publicKey = publicKeyOf(key.description)
+  const signature = key.sign(previewBytes(message))
   t.ok(verifyPreview(publicKey, message, signature))
   t.notOk(verifyStrict(publicKey, message, signature))
   t.end()

@@ -64,7 +64,8 @@ function signatureCases(algorithm: AuthenticatorAlgorithm): readonly SignatureCa
   const key = new SoftAuthenticator(algorithm, 'vector')
   const by = (deviation: Deviation): Uint8Array => key.sign(message, { counter: 7, ...deviation })
   const usual = by({})
-  const [r, s] = [1, 33]
+  const r = 1
+  const s = 33
   const valid: Rows = {
     'as usual': usual,
     'without a counter': by({ counter: 0 }),

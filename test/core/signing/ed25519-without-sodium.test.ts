@@ -79,7 +79,8 @@ await t.test('a key with any of the seven torsion parts is unsound for both', (t
 await t.test('any 32 bytes as key or as R, on the curve or not, are refused by both', (t) => {
   const signer = signerFromSeed(bytesOf('key'))
   const message = new Uint8Array()
-  const [key, signature] = [signer.publicKeySpki.slice(-32), signer.sign(message)]
+  const key = signer.publicKeySpki.slice(-32)
+  const signature = signer.sign(message)
   for (const isValid of [strictVerifier(sodium), strictVerifier(node)]) {
     t.ok(isValid(key, message, signature))
     const accepted = Array.from({ length: 100 }, (_, at) => bytesOf(`point ${at}`)).filter(

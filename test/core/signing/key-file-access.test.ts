@@ -8,7 +8,9 @@ import { generateSigner, readKeyFile, writeKeyFile } from '../../../src/core/sig
 await t.test(
   'a Kubernetes Secret is read through its links, unless others can write it',
   async (t) => {
-    const [volume, signer, version] = [t.testdir(), generateSigner(), '..2026_01_31_12_00_00.123']
+    const volume = t.testdir()
+    const signer = generateSigner()
+    const version = '..2026_01_31_12_00_00.123'
     const file = path.join(volume, 'key.pem')
     await mkdir(path.join(volume, version))
     await writeKeyFile(path.join(volume, version, 'key.pem'), signer)

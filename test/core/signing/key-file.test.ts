@@ -103,7 +103,8 @@ await t.test('a sealed key: every byte counts, and its cost is bounded', async (
   t.same(await openKey(pem, 'x'), { kind: 'opened', key })
   t.not(pem, await sealKey(key, 'x', costMin), 'another salt and nonce each time')
   const lines = pem.trim().split('\n')
-  const [begin = '', end = ''] = [lines[0], lines.at(-1)]
+  const begin = lines[0] ?? ''
+  const end = lines.at(-1) ?? ''
   const container = Buffer.from(lines.slice(1, -1).join(''), 'base64')
   const changed = async (at: number, to?: number): Promise<string> => {
     const other = Buffer.from(container)
@@ -154,7 +155,8 @@ await t.test('a file that others may use is refused', async (t) => {
 
 await t.test('the mode that counts is that of the file behind a link', async (t) => {
   const directory = t.testdir({})
-  const [path, link] = [join(directory, 'ana.key.pem'), join(directory, 'link.pem')]
+  const path = join(directory, 'ana.key.pem')
+  const link = join(directory, 'link.pem')
   await writeKeyFile(path, generateSigner())
   await symlink(path, link)
   t.match(await readKeyFile(link), { keyId: String })

@@ -66,7 +66,8 @@ await t.test('at level 14 it registers and approves, and verifies offline', asyn
   harness.certify()
   t.equal(checkReceipt(await harness.receipt(changeId), harness.trust).verdict, 'valid')
 
-  const [proof, us] = [await proofOf(harness, changeId), usHarness()]
+  const proof = await proofOf(harness, changeId)
+  const us = usHarness()
   const people = [
     { person: 'bob', ...bob.description },
     { person: 'carol', ...synced.description },

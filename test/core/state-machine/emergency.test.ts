@@ -84,7 +84,8 @@ await t.test(
     } as const
     const harness = harnessOf({ prod: busy })
     const freeze = (stops: readonly string[]): Json => {
-      const [from, until] = [harness.machine.logTime, harness.machine.logTime + hour]
+      const from = harness.machine.logTime
+      const until = harness.machine.logTime + hour
       return json({ paths: ['/prod/**'], from, until, reason: 'x', stops })
     }
     const other = harness.propose({ by: 'alice', set: { '/prod/a': 3 } })

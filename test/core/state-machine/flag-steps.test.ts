@@ -52,7 +52,8 @@ await t.test(
 await t.test(
   'steps need the level and a choice of their own, and earlier levels end no switch',
   async (t) => {
-    const [old, scene] = [sceneAt(18), sceneAt(19)]
+    const old = sceneAt(18)
+    const scene = sceneAt(19)
     const steps = { path: scene.at(flag), variant: 'on', percents: [10] }
     t.equal(
       scene.allow({ choices: [[{ path: scene.at('a'), values: [1] }, steps]] }),

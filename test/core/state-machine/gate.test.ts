@@ -100,7 +100,8 @@ await t.test('one person brings back neither a replaced identity nor its secrets
     ]
     return harness.carry({ by: 'alice', ops, ...fields }, withoutGuard).changeId
   }
-  const [{ recipient: old }, { recipient }] = [await generateIdentity(), await generateIdentity()]
+  const { recipient: old } = await generateIdentity()
+  const { recipient } = await generateIdentity()
   govern(scene, described(scene, { recipient: old }))
   for (const name of ['x', 'y', 'z']) await seal(name, old)
   const earlier = await seal('x', old)

@@ -46,7 +46,8 @@ function begun(level = 15): ReceiptHarness {
 await t.test(
   'only settings can be a large change, from level 15 and up to the limits',
   async (t) => {
-    const [old, harness] = [begun(14), begun()]
+    const old = begun(14)
+    const harness = begun()
     const proposed = (set: object, on = harness) =>
       outcome(on.propose({ by: 'alice', set: { ...set } }))
     t.equal(proposed(manySettings(257, 1), old), 'TOO_LARGE')
@@ -88,7 +89,8 @@ await t.test(
         digest: point.digest,
         cacheShare: 0.1,
       })!
-    const [logged, leaves] = [harness.log.length, harness.leaves.length]
+    const logged = harness.log.length
+    const leaves = harness.leaves.length
 
     harness.carry({ by: 'alice', set: manySettings(400, 1) }, approvers)
     harness.tick(minute)

@@ -12,7 +12,8 @@ import {
   type ProposeFields,
 } from '../../support/state-machine/harness.js'
 
-const [outer, inner] = ['/prod/app/~layout', '/prod/app/db/~layout']
+const outer = '/prod/app/~layout'
+const inner = '/prod/app/db/~layout'
 const approvers = ['bob', 'carol', 'erin']
 const marked = { float: ['/db/port'] }
 

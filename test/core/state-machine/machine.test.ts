@@ -317,7 +317,8 @@ await t.test('both orders of two conflicting approved changes', async (t) => {
       harness.approve('bob', changeId)
       harness.approve('carol', changeId)
     }
-    const [winner, loser] = [ids[first] ?? '', ids[1 - first] ?? '']
+    const winner = ids[first] ?? ''
+    const loser = ids[1 - first] ?? ''
     t.equal(outcome(harness.activate('dave', winner)), 'ACTIVE')
     t.equal(harness.state(loser), 'STALE')
     t.match(harness.activate('dave', loser).result, {
@@ -443,7 +444,8 @@ await t.test('what was satisfiable when proposed is judged again at activation',
       by: 'alice',
       set: { [`/sys/people/${gone}`]: json(person(gone, { status: 'suspended' })) },
     }).changeId
-  const [first, second] = [without('carol'), without('dave')]
+  const first = without('carol')
+  const second = without('dave')
   for (const by of ['bob', 'carol']) harness.approve(by, second)
   t.equal(harness.state(second), 'ACTIVE')
   for (const by of ['bob', 'carol']) harness.approve(by, first)

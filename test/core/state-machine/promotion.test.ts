@@ -22,7 +22,8 @@ import {
   stages,
 } from '../../support/state-machine/required-rollouts.js'
 
-const [staging, live] = [{ '/staging/a': 1 }, { '/live/a': 1 }]
+const staging = { '/staging/a': 1 }
+const live = { '/live/a': 1 }
 
 const unbaked = rule('try', ['/try/**'])
 const fromTry = { from: '/try/', to: '/tried/', stood: '1h' }

@@ -205,11 +205,9 @@ await t.test('the owner of an account that requested a change cannot approve it'
 await t.test('a veto of a deployment closes its twins, and nothing else', async (t) => {
   const harness = safeHarness()
   const ask = (set: Record<string, Json>) => harness.propose({ by: 'alice', set }).changeId
-  const [first, twin, other] = [
-    ask({ [image(1)]: 'from one commit', '/prod/a': 1 }),
-    ask({ [image(1)]: 'from another', [image(3)]: 1 }),
-    ask({ [image(2)]: 1, '/prod/a': 1 }),
-  ]
+  const first = ask({ [image(1)]: 'from one commit', '/prod/a': 1 })
+  const twin = ask({ [image(1)]: 'from another', [image(3)]: 1 })
+  const other = ask({ [image(2)]: 1, '/prod/a': 1 })
   harness.approve('bob', twin)
   harness.reject('dave', first)
   t.match(harness.change(twin), {

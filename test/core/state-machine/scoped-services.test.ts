@@ -47,7 +47,8 @@ const tried = (harness: AuditHarness, values: Record<string, Json> = set): strin
   outcome(harness.propose({ by: 'alice', set: values }))
 
 await t.test('one change registers it, from level 15 and with no other power', async (t) => {
-  const [old, harness] = [cluster(14), cluster()]
+  const old = cluster(14)
+  const harness = cluster()
   const said = (fields: ProposeFields): string => outcome(harness.propose(fields))
   t.equal(outcome(old.propose(joiningShop(old))), 'KIND_MISMATCH')
   t.equal(said(joiningShop(harness, { scope }, ['propose', 'report'])), 'BODY_INVALID')
@@ -106,7 +107,8 @@ await t.test('only its first values skip the stages', async (t) => {
 })
 
 await t.test('values that others may already depend on are not the first', async (t) => {
-  const [shared, mapped] = [withShop(), withShop()]
+  const shared = withShop()
+  const mapped = withShop()
   approved(shared, {
     kind: 'policy',
     set: { '/sys/services/proxy': { name: 'proxy', reads: ['/prod/**'], calls: [] } },
@@ -117,7 +119,10 @@ await t.test('values that others may already depend on are not the first', async
 })
 
 await t.test('a folder is not new if it is part of something that runs', async (t) => {
-  const [inFile, emptied, nested, widened] = [withShop(), withShop(), withShop(), withShop()]
+  const inFile = withShop()
+  const emptied = withShop()
+  const nested = withShop()
+  const widened = withShop()
   const scoped = (id: string, ...globs: string[]) => ({
     set: { [`/sys/people/${id}`]: json(person(id, { kind: 'service', scope: globs })) },
   })

@@ -59,7 +59,8 @@ export async function storedCopyOf(
     readsOf,
     take(steps) {
       const before = reads
-      let [most, mostBytes] = [0, 0]
+      let most = 0
+      let mostBytes = 0
       for (;;) {
         const from = { reads, bytes }
         const step = steps.next()

@@ -102,7 +102,8 @@ await t.test('level 13 refuses the fields, and says that it is too low', async (
 
 await t.test('level 13 says that it is too low for a zone', async (t) => {
   const harness = harnessWith({}, 13)
-  const [from, to] = ['sun>=03-25T01:00Z', 'sun>=10-25T01:00Z']
+  const from = 'sun>=03-25T01:00Z'
+  const to = 'sun>=10-25T01:00Z'
   const zone = { name: 'Europe/Lisbon', winter: '+00:00', summer: '+01:00', from, to }
   const set = shopRules({ windows: [{ days: ['mon'], from: '9h', to: '16h', zone }] })
   t.match(harness.machine.reads.preview(harness.proposeCommand({ by: 'alice', set })).result, {
@@ -212,7 +213,8 @@ await t.test('a change has the channels of all its rules', async (t) => {
 await t.test(
   'a follower takes a change with comments at any level, and a ticket from 14 on',
   async (t) => {
-    const [eu, us] = [harnessWith({}), usHarness()]
+    const eu = harnessWith({})
+    const us = usHarness()
     follow(us, documentOf(eu))
     const bring = async (changeId: string): Promise<string> => {
       comment(eu, 'bob', changeId)

@@ -43,7 +43,8 @@ class Follower {
     const standing = reads.list('/prod', { limit: 100 }, this.viewer)
     const read = standing.map(({ path, modRevision, content }) => [path, { modRevision, content }])
     const has = [...this.has].sort(([a], [b]) => (a < b ? -1 : 1))
-    const [one, other] = [JSON.stringify(read), JSON.stringify(has)]
+    const one = JSON.stringify(read)
+    const other = JSON.stringify(has)
     return one === other ? undefined : `${JSON.stringify(this.viewer)} reads ${one}, has ${other}`
   }
 }

@@ -84,10 +84,8 @@ await t.test(
 )
 
 await t.test('two changes that pass alone are checked together after the first', async (t) => {
-  const [a, b] = [
-    await propose('--set', '/prod/shop/a=2'),
-    await propose('--set', '/prod/shop/b=3'),
-  ]
+  const a = await propose('--set', '/prod/shop/a=2')
+  const b = await propose('--set', '/prod/shop/b=3')
   await once()
   await approve(a)
   await approve(b)
@@ -142,7 +140,8 @@ await t.test('a rollback plan with its own values has to pass too', async (t) =>
     await writeFile(at('change.json'), JSON.stringify({ set: { '/prod/shop/a': 9 }, rollback }))
     return propose('--file', 'change.json')
   }
-  const [good, bad] = [await withPlan('fine'), await withPlan('bad')]
+  const good = await withPlan('fine')
+  const bad = await withPlan('bad')
   await once()
   t.has(await resultOf(good), { text: 'validate passed. So did its rollback plan.' })
   t.match(await resultOf(bad), { outcome: 'fail', text: /^After its rollback plan: .*a=bad/ })
@@ -239,10 +238,8 @@ await t.test("the runner's own trouble is reported, and nothing is signed", asyn
 })
 
 await t.test('a node that swaps the content gets no run and no signature', async (t) => {
-  const [id, other] = [
-    await propose('--set', '/prod/shop/a=bad'),
-    await propose('--set', '/prod/x=1'),
-  ]
+  const id = await propose('--set', '/prod/shop/a=bad')
+  const other = await propose('--set', '/prod/x=1')
   const { revisions } = await change(other)
   const getChange = async () => ({ value: { ...(await change(id)), revisions }, revision: 1 })
   t.match((await once({ ...client, getChange })).stderr, /CONTENT_MISMATCH/)

@@ -89,7 +89,8 @@ const inCanary = { unit: 'one', labels: [{ name: 'canary', value: 'yes' }] }
 async function follow(harness: ReceiptHarness): Promise<void> {
   harness.certify()
   const { machine } = harness
-  const [proofs, edge] = [proofsOf(harness), new EdgeView([])]
+  const proofs = proofsOf(harness)
+  const edge = new EdgeView([])
   for (const audience of ['every-stage', inCanary, undefined] as const) {
     const isEdge = audience === 'every-stage'
     const cursor = new ProvenCursor(1, '/', proofs, isEdge)

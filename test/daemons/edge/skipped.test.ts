@@ -77,7 +77,8 @@ await t.test(
   async (t) => {
     const { on, set, edge } = await setup(t)
     on.write('/prod/web/port', 1)
-    const [running, stopped] = [await edge('running'), await edge('restarted')]
+    const running = await edge('running')
+    const stopped = await edge('restarted')
     const chained = await edge('chained', through(running))
     set({ '/prod/web/port': 2, '/prod/shop/port': 2, [secret]: 2 })
     const later = on.write('/prod/shop/name', 'a')
@@ -221,7 +222,8 @@ await t.test(
     const { on, harness, folder, edge } = await setup(t)
     await (await edge('a')).edge.stop()
     const store = await EdgeStore.open(path.join(folder, 'a'), harness.clusterId)
-    const [revision, changeId] = [1_000_000, 'ab'.repeat(16)]
+    const revision = 1_000_000
+    const changeId = 'ab'.repeat(16)
     const writes = [
       { path: '/prod/shop/port', modRevision: revision, isCreation: true, isDeletion: false },
     ]

@@ -20,7 +20,8 @@ import { placeFile } from '../../../src/daemons/file-agent/place-file.js'
 import { putBack } from '../../../src/daemons/file-agent/put-in-place.js'
 
 const content = Buffer.from([0xff, 0, 0xfe, 10])
-const [access, inherited] = ['system.posix_acl_access', 'system.posix_acl_default']
+const access = 'system.posix_acl_access'
+const inherited = 'system.posix_acl_default'
 /** In the kernel's format: the owner may do all, user 4711 may read, and the group and others nothing. */
 const list =
   '02000000 01000700ffffffff 0200040067120000 04000000ffffffff 10000400ffffffff 20000000ffffffff'
@@ -61,7 +62,8 @@ await t.test(
   async (t) => {
     const file = folderOf(t)('conf')
     t.ok(setAttribute(file, access, list) && setAttribute(file, 'user.team', '6f7073'))
-    const [before, { ino }] = [attributesOf(file), await stat(file)]
+    const before = attributesOf(file)
+    const { ino } = await stat(file)
     await placeFile(file, content)
     t.equal(attributesOf(file), before)
     t.not((await stat(file)).ino, ino)

@@ -106,7 +106,8 @@ await t.test('streams and long polls follow the replica, also back to older valu
 await t.test('a socket that a killed process has left is replaced, and nothing else', async (t) => {
   const folder = mkdtempSync(path.join(os.tmpdir(), 'countersign-port-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
-  const [socketPath, file] = [path.join(folder, 'socket'), path.join(folder, 'file')]
+  const socketPath = path.join(folder, 'socket')
+  const file = path.join(folder, 'file')
   writeFileSync(file, 'kept')
   const script = `require('net').createServer().listen(process.argv[1], () => console.log('up'))`
   const child = spawn(process.execPath, ['-e', script, socketPath])

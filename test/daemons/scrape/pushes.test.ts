@@ -4,7 +4,8 @@ import t, { type Test } from 'tap'
 import { ProgramRequests } from '../../../src/daemons/scrape/index.js'
 import { openPort } from '../local-port/port-harness.js'
 
-const [cumulative, delta] = [2, 1]
+const cumulative = 2
+const delta = 1
 
 /** One process without routes. It names each request by both conventions. */
 function worker(startMs: number, aggregationTemporality = cumulative) {
@@ -79,7 +80,9 @@ await t.test(
   'workers add up, also one that restarts, and an old export adds nothing',
   async (t) => {
     const { requests, pass, port } = await setup(t)
-    const [first, second, third] = [worker(1), worker(2), worker(3)]
+    const first = worker(1)
+    const second = worker(2)
+    const third = worker(3)
     second.answer(30, 500)
     await pass(4, [first, second])
     const old = first.exported(0)

@@ -50,7 +50,8 @@ function startReplica(
 await t.test('a revision ends the running trial, and each revision is tried once', async (t) => {
   const { scene, client } = startLeader(t)
   const events = new EventEmitter()
-  const [first, second] = [scene.open({ 'shop/a': 1 }), scene.open({ 'shop/b': 1 })]
+  const first = scene.open({ 'shop/a': 1 })
+  const second = scene.open({ 'shop/b': 1 })
   t.same(await listDueTrials({ ...web, client }), [first, second])
   const tried: string[] = []
   const tryChange: FollowOptions['tryChange'] = async (changeId, signal) => {

@@ -102,7 +102,8 @@ await t.test('a message stands at the line or the setting that it names', async 
 })
 
 await t.test('a message stands at its line of a text that a template includes', async (t) => {
-  const [before, after] = ['port 1\npool 2\nmode a\n', 'port 1\npool x\nmode b\n']
+  const before = 'port 1\npool 2\nmode a\n'
+  const after = 'port 1\npool x\nmode b\n'
   const content = Buffer.from(`# Größe\npassword made-up\n${after}`)
   const file = { path: '/etc/shop.conf', content, mode: 0o600, places: () => [] }
   const values = [before, after].map((text) => new Map([['/shop/conf', text]]))

@@ -59,7 +59,8 @@ await t.test('two shares that grow take nobody from each other', (t) => {
 })
 
 await t.test('of more shares that grow, few readers change sides', (t) => {
-  const [before, after] = [all(splitBy([10, 10, 10, 10])), all(splitBy([20, 20, 20, 20]))]
+  const before = all(splitBy([10, 10, 10, 10]))
+  const after = all(splitBy([20, 20, 20, 20]))
   const moved = before.filter((variant, n) => variant !== 'none' && variant !== after[n])
   t.ok(moved.length < 0.08 * readers.length, `${moved.length} of ${readers.length}`)
   t.end()
@@ -71,7 +72,8 @@ await t.test('a variant keeps its readers whomever another rule matches', (t) =>
     { percent: 10, variant: 'a' },
     { percent: 30, variant: 'b' },
   ])
-  const [german, other] = [all(flag, { country: 'de' }), all(flag, { country: 'fr' })]
+  const german = all(flag, { country: 'de' })
+  const other = all(flag, { country: 'fr' })
   t.ok(other.every((variant, n) => variant === 'none' || variant === german[n]))
   t.ok(Math.abs(percentOf(german, 'a') - 50) < 4, 'the larger share counts, not the sum')
   t.ok(Math.abs(percentOf(other, 'a') - 10) < 4)

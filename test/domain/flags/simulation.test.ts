@@ -135,7 +135,8 @@ await t.test(
     const share = (): Json => flagOf([{ percent: random.int(0, 100), variant: 'on' }])
     const errors: number[] = []
     for (let seed = 0; seed < 200; seed += 1) {
-      const [before, after] = [share(), share()]
+      const before = share()
+      const after = share()
       const valueOf = (flag: Json, user: UserContext): unknown =>
         (evaluateFlag('checkout', flag, user) as { readonly value: Json }).value
       const exact = users.filter((user) => valueOf(before, user) !== valueOf(after, user)).length

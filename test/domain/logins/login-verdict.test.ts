@@ -3,7 +3,8 @@ import type { Op, ProposeBody } from '../../../src/core/approval/index.js'
 import type { Json } from '../../../src/core/signing/index.js'
 import { confirmedVerdict, loginKeyIn } from '../../../src/domain/logins/index.js'
 
-const [clusterId, keyId] = ['c'.repeat(64), 'a'.repeat(64)]
+const clusterId = 'c'.repeat(64)
+const keyId = 'a'.repeat(64)
 const put = (path: string, value: Json): Op => ({ action: 'put', path: `/sys/${path}`, value })
 const person = (id: string, more: object = {}): Op =>
   put(`people/${id}`, {

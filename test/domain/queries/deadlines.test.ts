@@ -54,7 +54,8 @@ await t.test('a window that opens or closes over an open change needs one', (t) 
 
 await t.test('so does a freeze that begins or ends, also while no change waits', (t) => {
   const harness = new StateMachineHarness()
-  const [from, until] = [monday + 2 * hour, monday + 9 * hour]
+  const from = monday + 2 * hour
+  const until = monday + 9 * hour
   const set = { '/sys/freezes/night': { paths: ['/prod/**'], from, until, reason: 'Night' } }
   harness.carry({ by: 'alice', set }, ['bob', 'carol'])
   t.same(ticksWithin(harness, day), [from, until])

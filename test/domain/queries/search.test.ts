@@ -11,7 +11,8 @@ import { day, hour, monday, StateMachineHarness } from '../../support/state-mach
 /** Of all steps together, and how many there were. */
 function everything(reads: MachineReads, query: ChangeSearch) {
   const ids: string[] = []
-  let [steps, searched] = [0, 0]
+  let steps = 0
+  let searched = 0
   for (let behind: ChangeSearch['behind'] | null; behind !== null; steps++) {
     const found = reads.search({ ...query, ...(behind && { behind }) })
     ids.push(...found.changeIds)

@@ -8,7 +8,8 @@ const { harness } = decisionHarness()
 const { clusterId } = harness
 const propose = (value: number): string =>
   harness.propose({ by: 'alice', set: { '/prod/fresh': value } }).changeId
-const [changeId, otherId] = [propose(1), propose(2)]
+const changeId = propose(1)
+const otherId = propose(2)
 harness.report('analyser', otherId, 'low')
 const open = (change: ChangeView) => openChange(change, { changeId, clusterId })
 
@@ -19,7 +20,8 @@ await t.test('a report about other content is not shown', (t) => {
 })
 
 await t.test('what does not match the request or the signed bytes is refused', (t) => {
-  const [change, other] = [harness.change(changeId), harness.change(otherId)]
+  const change = harness.change(changeId)
+  const other = harness.change(otherId)
   const notReport = { ...other.reports[0]!, envelope: change.revisions[0]!.envelope }
   t.throws(() => open(other), { code: 'CONTENT_MISMATCH' }, 'another change')
   t.throws(() => open({ ...change, title: 'Harmless' }), { code: 'CONTENT_MISMATCH' }, 'a title')

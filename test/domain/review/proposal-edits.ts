@@ -20,12 +20,10 @@ harness.tick(minute)
 const real = harness.change(harness.propose({ by: 'alice' }).changeId)
 
 const part = (value: Json) => encodeDetached(value, '00'.repeat(16))
-const [large, planned, reason, other] = [
-  part('A long text'),
-  part('Its way back'),
-  part('A reason'),
-  part('Another'),
-]
+const large = part('A long text')
+const planned = part('Its way back')
+const reason = part('A reason')
+const other = part('Another')
 const detached = ({ digest, size }: typeof large) => ({ digest, size })
 const sealed = (ciphertext: string) => ({ ciphertext, keyReference: 'age:api/qpzry9x8' })
 const digest = 'ab'.repeat(32)

@@ -86,7 +86,8 @@ await t.test('the report of a proposed change reads a detached value of its plan
 })
 
 await t.test('a plan may restore all that stands, but a part of it is a new state', (t) => {
-  const [on, tls] = ['/prod/mail/enabled', '/prod/mail/tls']
+  const on = '/prod/mail/enabled'
+  const tls = '/prod/mail/tls'
   const harness = harnessWith({ [on]: false, [tls]: false })
   const ops = [put(true, on), put(true, tls)]
   t.equal(rated(subjectOf(harness, ops, [put(false, on), put(false, tls)])).tier, 'low')

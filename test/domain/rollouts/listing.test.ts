@@ -65,11 +65,13 @@ await t.test(
     const events = fc.array(report, { maxLength: 12, size: 'max' })
     fc.assert(
       fc.property(events, fc.array(events, { minLength: 8 }), (before, meanwhile) => {
-        const [twin, { registry }] = [setup().registry, setup()]
+        const twin = setup().registry
+        const { registry } = setup()
         const play = player(registry)
         before.forEach(player(twin))
         before.forEach(play)
-        const [steps, rest] = [registry.units(), [...meanwhile]]
+        const steps = registry.units()
+        const rest = [...meanwhile]
         let step = steps.next()
         for (; step.done !== true; step = steps.next()) rest.pop()?.forEach(play)
         t.same(shown(step.value), shown(atOnce(twin.units())))
@@ -129,9 +131,11 @@ await t.test('a list that has failed is made again', (t) => {
 
 await t.test('all who ask share one list, which is never older than their question', (t) => {
   const { registry, hear } = setup()
-  const [first, second] = [begun(registry), begun(registry)]
+  const first = begun(registry)
+  const second = begun(registry)
   hear(size)
-  const [third, fourth] = [begun(registry), begun(registry)]
+  const third = begun(registry)
+  const fourth = begun(registry)
   const later = atOnce(fourth)
   t.equal(later.length, size + 1)
   t.equal(atOnce(third), later)

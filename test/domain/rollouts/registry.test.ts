@@ -177,7 +177,8 @@ await t.test('the view is complete when every relay is known, or after a while a
 })
 
 await t.test('a killed unit that returns with more or fewer prefixes takes its own place', (t) => {
-  const [one, both] = [['/prod/shop/'], ['/prod/shared/', '/prod/shop/']]
+  const one = ['/prod/shop/']
+  const both = ['/prod/shared/', '/prod/shop/']
   function isReplaced(reads: string[], next: Partial<ReplicaReport>, ranBeside = false): boolean {
     const { registry, own, statesAt } = setup()
     own(0, { run: 'a', reads })

@@ -120,7 +120,8 @@ await t.test('a rollback under a later layout gives no text a type that nobody s
 
 const pass = (...times: readonly string[]): readonly Step[] =>
   times.map((after) => ({ word: 'stamp', after }))
-const [port, host] = ['/prod/shop/db/port', '/prod/shop/db/host']
+const port = '/prod/shop/db/port'
+const host = '/prod/shop/db/host'
 
 await t.test(
   'a temporary deletion ends, although the end above it had nothing to write',
@@ -326,7 +327,8 @@ await t.test('an emergency is no rival of a member in a mapping beyond its rule'
 })
 
 await t.test('a member with the same words in another place holds up no emergency', async (t) => {
-  const [cache, ttl] = ['/prod/shop/cache', '/prod/shop/CACHE_TTL']
+  const cache = '/prod/shop/cache'
+  const ttl = '/prod/shop/CACHE_TTL'
   const rows: readonly (readonly [mapping: Json, path: string, value: Json, passes: boolean])[] = [
     [{ dns: { ttl: 5 } }, ttl, 8, true],
     [{ 'ttl-max': 5 }, ttl, 8, true],

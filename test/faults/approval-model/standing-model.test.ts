@@ -39,7 +39,10 @@ const policy = (top: string, group: string, more?: object): Values => ({
   },
 })
 
-const [flag, size, tag, document] = ['/prod/flag', '/prod/size', '/low/tag', '/sys/standing/it']
+const flag = '/prod/flag'
+const size = '/prod/size'
+const tag = '/low/tag'
+const document = '/sys/standing/it'
 const humans = ['ann', 'bob', 'cy', 'dev', 'eve']
 const genesis = contents({
   ...Object.fromEntries([
@@ -104,7 +107,8 @@ const ends = (time: string, change: number, values: Values): Story => [
 const extending = (extended: number, story: Story): Story =>
   story.map((entry) => ({ ...entry, deeds: entry.deeds.map((one) => ({ ...one, extended })) }))
 
-const [on, off] = [{ [flag]: 'on' }, { [flag]: 'off' }]
+const on = { [flag]: 'on' }
+const off = { [flag]: 'off' }
 const freeze = set(8, {
   '/sys/freezes/it': {
     paths: ['/prod/**'],

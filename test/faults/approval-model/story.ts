@@ -38,9 +38,10 @@ export async function shrink(run: Run, kind: string, level: number): Promise<Run
   let cuts = [...smaller(best)]
   for (let at = 0; at < cuts.length;) {
     const tried = await replay(cuts[at] ?? best)
-    if (tried && faultsAt(tried, level).some((fault) => fault.kind === kind))
-      [best, cuts] = [tried, [...smaller(tried)]]
-    else at++
+    if (tried && faultsAt(tried, level).some((fault) => fault.kind === kind)) {
+      best = tried
+      cuts = [...smaller(tried)]
+    } else at++
   }
   return best === run ? run : shrink(best, kind, level)
 }

@@ -26,7 +26,9 @@ function count(name: 'traces' | 'steps' | 'seed'): number {
   process.exit(2)
 }
 
-const [traces, steps, seed] = [count('traces'), count('steps'), count('seed')]
+const traces = count('traces')
+const steps = count('steps')
+const seed = count('seed')
 const totals = { traces: 0, steps: 0, led: 0, committed: 0, mismatches: 0 }
 
 function replayOne(trace: Trace, name: string): void {

@@ -109,9 +109,11 @@ function act(cluster: ReplayCluster, state: TraceState): void {
 function differenceOf(expected: Observation, found: Observation): string | null {
   for (const [id, node] of Object.entries(expected.nodes)) {
     const own = Object.entries(found.nodes[id] ?? {})
-    const [wanted, seen] = [Object.entries(node), new Map<string, unknown>(own)]
+    const wanted = Object.entries(node)
+    const seen = new Map<string, unknown>(own)
     for (const [name, value] of wanted) {
-      const [left, right] = [JSON.stringify(value), JSON.stringify(seen.get(name))]
+      const left = JSON.stringify(value)
+      const right = JSON.stringify(seen.get(name))
       if (left !== right) return `${name} of ${id} is ${right}, specified ${left}`
     }
   }

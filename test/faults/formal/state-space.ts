@@ -188,7 +188,8 @@ export class StateSpace {
     let holds = this.matching.get(pair)
     if (holds === undefined) {
       const { transitions } = this
-      const [left, right] = [transitions.entriesOf(a), transitions.entriesOf(b)]
+      const left = transitions.entriesOf(a)
+      const right = transitions.entriesOf(b)
       let meet = Math.min(left.length, right.length)
       const termAt = (log: readonly number[]) => transitions.termOf(log[meet - 1] ?? 0)
       while (meet > 0 && termAt(left) !== termAt(right)) meet -= 1

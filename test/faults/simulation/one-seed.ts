@@ -42,7 +42,8 @@ export async function replay({
       return { passed: false, text: thrown instanceof Error ? thrown.message : String(thrown) }
     }
   }
-  const [first, second] = [await outcome(), await outcome()]
+  const first = await outcome()
+  const second = await outcome()
   console.log(first.text)
   if (historyFile !== undefined) {
     writeFileSync(historyFile, formatHistory(history))

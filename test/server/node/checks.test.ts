@@ -19,7 +19,8 @@ await t.test('a result blocks, is outdated and activates alike on every node', a
   const cluster = new InProcessCluster({ snapshotEntries: 20, keptEntries: 4 })
   await cluster.startAll()
   t.teardown(() => cluster.stopAll())
-  const [{ clusterId }, signer] = [cluster, signerOf('runner')]
+  const { clusterId } = cluster
+  const signer = signerOf('runner')
   const runner = { clusterId, person: 'runner', keyId: signer.keyId }
   const ack = (notAfter: number) => sign(composeAck({ ...runner, notAfter }), signer)
   const proof = envelopeToJson(ack(0).envelope)

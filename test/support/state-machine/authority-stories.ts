@@ -414,7 +414,8 @@ const grants: readonly Story[] = [
     name: 'a grant follows a stricter policy',
     run(scene) {
       scene.rules(all)
-      const [first, second] = [scene.set({ a: 1 }), scene.set({ b: 1 })]
+      const first = scene.set({ a: 1 })
+      const second = scene.set({ b: 1 })
       scene.rules({ ...all, ...by('operators', 2) })
       const asked = [scene.rollBack(first), scene.rollBack(first, 'bob')]
       scene.rules(plain)
@@ -427,11 +428,9 @@ const grants: readonly Story[] = [
     name: 'an ordinary freeze stops a plan with new values, and one for rollbacks the previous values too',
     run(scene) {
       scene.rules(all)
-      const [planned, first, second] = [
-        scene.set({ a: 1 }, ownPlan(scene.at('a'))),
-        scene.set({ b: 1 }),
-        scene.set({ c: 1 }),
-      ]
+      const planned = scene.set({ a: 1 }, ownPlan(scene.at('a')))
+      const first = scene.set({ b: 1 })
+      const second = scene.set({ c: 1 })
       scene.freeze('**', 'ordinary')
       const asked = [scene.rollBack(planned), scene.rollBack(first)]
       scene.freeze('**', 'rollback')

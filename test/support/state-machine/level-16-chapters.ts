@@ -143,7 +143,9 @@ function markOtherSpelling(scene: TrialScene): void {
 
 function exceptMemberOfMapping(scene: TrialScene): void {
   scene.set({ 'live/db': { port: 1, replica: { host: 'b' } } })
-  const [from, to, except] = [scene.at('test/'), scene.at('live/'), [scene.at('live/db.*')]]
+  const from = scene.at('test/')
+  const to = scene.at('live/')
+  const except = [scene.at('live/db.*')]
   scene.rules(usualRule(), {
     id: 'live',
     paths: ['live/**'],

@@ -21,7 +21,8 @@ export const recipient = 'age1qhhr3gqn28ckpcpnkg6edf4k8jg8utf8uusycmd5h9gxqhgvs5
 export function sealedOp(path: string, ...names: readonly string[]): Op {
   const zeros = 'A'.repeat(43)
   const services = names.map((name) => ({ name, recipient }))
-  const [list, keyReference] = [listServices(services), writeSealedFor(services)]
+  const list = listServices(services)
+  const keyReference = writeSealedFor(services)
   const body = btoa(list).replaceAll('=', '').replace(/.{64}/g, '$&\n')
   const file = [
     'age-encryption.org/v1',
@@ -309,7 +310,8 @@ export const moveStories: readonly Story[] = [
     'a service that has merely joined gets no copies, and neither does one whose rename is over',
     [staged, staged],
     (scene) => {
-      const [joined, renamed] = [scene.withShop().service('cart'), scene.successor('store')]
+      const joined = scene.withShop().service('cart')
+      const renamed = scene.successor('store')
       for (const id of [joined, renamed]) scene.approve(id)
       const early = scene.copy(joined, { 'cart/a': 1 })
       scene.approve(scene.service('shop', removed))

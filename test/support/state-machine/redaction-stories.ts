@@ -96,7 +96,8 @@ export const redactionStories: readonly RoutineStory[] = [
     'a value that a stage or a rollback may still need is not hidden',
     ['SPLITS_CHANGE', 'SPLITS_CHANGE'],
     (scene) => {
-      const [first, second] = [scene.set({ a: 'secret' }), scene.set({ b: 'secret' })]
+      const first = scene.set({ a: 'secret' })
+      const second = scene.set({ b: 'secret' })
       scene.set({ a: 3 })
       scene.set({ b: 3 }, { stages: twoStages })
       return [redact(scene, first), redact(scene, second)]

@@ -7,7 +7,8 @@ import { redact } from './redaction-stories.js'
 import { twoStages, type RoutineScene, type RoutineStory } from './routine-scene.js'
 
 export const flag = 'flags/new'
-const [acme, globex] = ['acme', 'globex']
+const acme = 'acme'
+const globex = 'globex'
 
 /** The flag that is on for one customer, and for this share of all others. */
 export const flagOf = (customer: string, percent: number): Json =>
@@ -190,7 +191,8 @@ export const stepStories: readonly RoutineStory[] = [
       step(scene, globex)
       kill(scene, { lasts: '1h' })
       scene.rollBack(edit)
-      const [spared, tried] = [scene.value(flag), step(scene, globex, 0)]
+      const spared = scene.value(flag)
+      const tried = step(scene, globex, 0)
       scene.after(2 * hour)
       return [spared, tried, scene.value(flag)]
     },
@@ -424,7 +426,9 @@ export const stepStories: readonly RoutineStory[] = [
     'a flag in a folder is not deleted with its rules',
     ['ACTIVE', 'NOT_COVERED'],
     (scene) => {
-      const [rules, otherwise, off] = [`${flag}/rules`, `${flag}/otherwise`, [{ variant: 'off' }]]
+      const rules = `${flag}/rules`
+      const otherwise = `${flag}/otherwise`
+      const off = [{ variant: 'off' }]
       allowKill(scene, rules, off)
       scene.set({ [otherwise]: 'off', [rules]: [share(10)] })
       scene.set({ [rules]: null })

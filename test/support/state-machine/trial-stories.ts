@@ -68,7 +68,8 @@ export const trialStories: readonly TrialStory[] = [
     'the key signs only trials, and only of changes that reach its service',
     ['NOT_A_CHECKER', 'NOT_A_CHECKER', 'NOT_A_CHECKER', 'BODY_INVALID', 'KEY_USE', 'KEY_USE'],
     (scene) => {
-      const [id, by] = [scene.open({ 'shop/a': 1, 'cartel/a': 1 }), scene.id('shop')]
+      const id = scene.open({ 'shop/a': 1, 'cartel/a': 1 })
+      const by = scene.id('shop')
       return [
         scene.tried('cart', id, 'fail'),
         scene.tried('shop', id, 'fail', { by: 'runner' }),
@@ -111,7 +112,8 @@ export const trialStories: readonly TrialStory[] = [
     ['APPROVED', 'APPROVED', 'outdated', 'APPROVED', 'ACTIVE'],
     (scene) => {
       scene.requireTrials()
-      const [id, proxy] = [scene.set({ 'shop/a': 1 }), { program: 'proxy' }]
+      const id = scene.set({ 'shop/a': 1 })
+      const proxy = { program: 'proxy' }
       const first = [
         scene.tried('shop', id, 'inconclusive', proxy),
         scene.tried('shop', id, 'pass'),
@@ -157,7 +159,8 @@ export const trialStories: readonly TrialStory[] = [
     (scene) => {
       scene.requireTrials()
       const { harness } = scene
-      const [id, shop] = [scene.set({ 'shop/a': 1 }), scene.id('shop')]
+      const id = scene.set({ 'shop/a': 1 })
+      const shop = scene.id('shop')
       for (let at = 0; at < limits.trialProgramsMax; at += 1)
         scene.tried('shop', id, 'fail', { program: `made-up-${at}` })
       const refused = scene.tried('shop', id, 'fail')

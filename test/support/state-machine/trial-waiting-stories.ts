@@ -24,7 +24,8 @@ export const trialWaitingStories: readonly TrialStory[] = [
     ['APPROVED', 'missing', 'APPROVED', 'APPROVED', 'ACTIVE'],
     (scene) => {
       scene.requireTrials()
-      const [id, program] = [scene.set({ 'shop/a': 1 }), 'proxy']
+      const id = scene.set({ 'shop/a': 1 })
+      const program = 'proxy'
       return [
         scene.tried('shop', id, 'pass', { awaits: [program] }),
         scene.states(id),
@@ -39,7 +40,8 @@ export const trialWaitingStories: readonly TrialStory[] = [
     ['APPROVED', 'APPROVED', 'ACTIVE'],
     (scene) => {
       scene.requireTrials()
-      const [id, program] = [scene.set({ 'shop/a': 1 }), 'proxy']
+      const id = scene.set({ 'shop/a': 1 })
+      const program = 'proxy'
       return [
         scene.tried('shop', id, 'pass', { awaits: [program, 'worker'] }),
         scene.tried('shop', id, 'pass', { program, awaits: ['worker'] }),
@@ -77,7 +79,8 @@ export const trialWaitingStories: readonly TrialStory[] = [
     (scene) => {
       scene.requireTrials()
       scene.freeze('**', 'ordinary')
-      const [shop, cart] = [scene.set({ 'shop/a': 1 }), scene.set({ 'cart/a': 1 })]
+      const shop = scene.set({ 'shop/a': 1 })
+      const cart = scene.set({ 'cart/a': 1 })
       const frozen = [
         scene.tried('shop', shop, 'pass'),
         scene.tried('cart', cart, 'pass'),

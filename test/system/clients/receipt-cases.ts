@@ -132,7 +132,8 @@ export async function receiptCases(isWhole = isThorough): Promise<readonly Recei
 
 /** Returns the cases about standing approvals and temporary changes. */
 async function routineCases(): Promise<{ cases: ReceiptCase[]; drafts: Draft[] }> {
-  const [uses, ends] = [await honestUses(), await honestEnds()]
+  const uses = await honestUses()
+  const ends = await honestEnds()
   const cases = [
     ...Object.entries(uses).map(([name, each]) => caseOf(`use: ${name}`, each)),
     ...Object.entries(ends).map(([name, each]) => caseOf(`end: ${name}`, each)),
@@ -256,7 +257,8 @@ async function withScopedService(): Promise<readonly ReceiptCase[]> {
 /** A pass activates the change, and a result for another change is the last leaf of the log. */
 async function checked(): Promise<Receipt> {
   const harness = begun(withChecks(), 12)
-  const [changeId, other] = [approved(harness), approved(harness, { '/prod/other': 1 })]
+  const changeId = approved(harness)
+  const other = approved(harness, { '/prod/other': 1 })
   check(harness, changeId, 'pass', { reads: ['/prod/nginx'] })
   check(harness, other, 'fail')
   harness.certify()
@@ -461,10 +463,8 @@ async function movedAtOnce(): Promise<Receipt> {
 
 async function emergencies() {
   const harness = begun(withEmergencies, 6)
-  const [kept, undone] = [
-    activeEmergency(harness, { '/prod/a': 1 }),
-    activeEmergency(harness, { '/prod/b': 1 }),
-  ]
+  const kept = activeEmergency(harness, { '/prod/a': 1 })
+  const undone = activeEmergency(harness, { '/prod/b': 1 })
   for (const by of ['carol', 'dave']) harness.decide('ratify', by, kept)
   harness.tick(minute)
   harness.tick(day)
@@ -501,7 +501,8 @@ function tampered(receipt: Receipt): readonly ReceiptCase[] {
   const { revision, proof } = receipt
   const body = Buffer.from(Buffer.from(revision.body).toString().replace(':25', ':26'))
   const note = { ...proof.note, signatures: proof.note.signatures.slice(0, -1) }
-  const [invalid, undecided] = [{ code: 'PROOF_INVALID' }, { code: 'PROOF_UNDECIDED' }]
+  const invalid = { code: 'PROOF_INVALID' }
+  const undecided = { code: 'PROOF_UNDECIDED' }
   return [
     caseOf('another value', { ...receipt, revision: { ...revision, body } }, invalid),
     caseOf('another cluster', receipt, { ...invalid, clusterId: 'ab'.repeat(32) }),

@@ -60,8 +60,11 @@ const split = <T>(make: (input: T) => Situation, accepted: readonly T[], refused
   ...invalid(...refused.map(make)),
 ]
 
-const [path, rated, target] = ['/prod/low/a', '/prod/low/rated', '/deployments/test']
-const [hex16, hex32] = ['cd'.repeat(16), 'ef'.repeat(32)]
+const path = '/prod/low/a'
+const rated = '/prod/low/rated'
+const target = '/deployments/test'
+const hex16 = 'cd'.repeat(16)
+const hex32 = 'ef'.repeat(32)
 const safeMax = Number.MAX_SAFE_INTEGER
 const three = ['bob', 'carol', 'erin']
 const agent = { ...exampleAgent, scope: ['/deployments/**', '/prod/**'] }

@@ -51,7 +51,8 @@ await t.test('with a base port all is on 127.0.0.1, and no port is given twice',
 
 await t.test('without one all is on 127.0.0.1 too, and every port is reserved', async (t) => {
   const addressPool = new AddressPool()
-  const [node, proxy] = [await addressPool.node(), await addressPool.proxy()]
+  const node = await addressPool.node()
+  const proxy = await addressPool.proxy()
   t.same([node.host, proxy.host], ['127.0.0.1', '127.0.0.1'])
   for (const port of [node.peerPort, node.clientPort, node.statusPort, proxy.port]) {
     t.notOk(await tryToReserve([port]))

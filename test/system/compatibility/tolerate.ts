@@ -20,7 +20,8 @@ export function tolerate(found: unknown, wanted: unknown, how: Comparison): [unk
     return [found, found]
   }
   if (!isPlain(found) || !isPlain(wanted) || found === wanted) return [found, wanted]
-  const [left, right] = [copyOf(found), copyOf(wanted)]
+  const left = copyOf(found)
+  const right = copyOf(wanted)
   for (const key of Object.keys(wanted).filter((one) => one in found)) {
     const [value, expected] = tolerate(found[key], wanted[key], how)
     Object.defineProperty(left, key, { value })
@@ -88,7 +89,8 @@ function isReworded(
 const withoutSpace = (text: string): string => text.replace(/\s+/g, '')
 
 function textsForPeople(command: Command): string[] {
-  const [out, err] = [writtenTo(command, 'stdout').join(''), writtenTo(command, 'stderr').join('')]
+  const out = writtenTo(command, 'stdout').join('')
+  const err = writtenTo(command, 'stderr').join('')
   const remarks = [
     err,
     ...writtenTo(command, 'prompt'),

@@ -46,7 +46,8 @@ export function compareRuns(own: readonly Finding[], released: readonly Finding[
     const failure = (text: string): Finding => ({ ...one, kind: 'failure', line: 0, text })
     if (one.kind === 'cut short') return failure(`It fails against the release itself: ${one.text}`)
     if (textOf(own, one, 'cut short') !== '') return []
-    const [before, now] = [textOf(released, one, one.kind), textOf(own, one, one.kind)]
+    const before = textOf(released, one, one.kind)
+    const now = textOf(own, one, one.kind)
     if (one.kind === 'exits' && before !== now)
       return failure(`The exit codes differ.\nrelease:    ${before}\nthis build: ${now}`)
     const printed = new Set(['', ...now.split('\n')])

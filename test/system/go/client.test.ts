@@ -23,7 +23,8 @@ const folder = t.testdir()
 const client = copyClient(folder, 'go')
 const directory = path.join(folder, '.countersign')
 const name = 'example.com/countersign'
-const [tests, example] = [path.join(folder, 'tests'), path.join(folder, 'example')]
+const tests = path.join(folder, 'tests')
+const example = path.join(folder, 'example')
 
 // Debian installs libraries as a GOPATH, not as modules.
 mkdirSync(path.join(folder, 'src/example.com'), { recursive: true })

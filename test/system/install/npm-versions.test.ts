@@ -93,7 +93,8 @@ for (const major of npmVersions) {
     `npm ${major} installs the command and the library from git, and packs one package`,
     async (t) => {
       const folder = path.join(root, `npm-${major}`)
-      const [prefix, project] = [path.join(folder, 'global'), path.join(folder, 'project')]
+      const prefix = path.join(folder, 'global')
+      const project = path.join(folder, 'project')
       const env = { ...(await withNpm(major, path.join(folder, 'npm'))), npm_config_prefix: prefix }
       await mkdir(path.join(prefix, 'lib'), { recursive: true })
       await mkdir(project)

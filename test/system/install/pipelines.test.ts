@@ -239,7 +239,8 @@ await t.test('the action of a release finds the package of that release', async 
 })
 
 await t.test('act runs the example for GitHub', needing('act'), async (t) => {
-  const [cwd, image] = [stage.clone(), imageOf('act')]
+  const cwd = stage.clone()
+  const image = imageOf('act')
   const deploy = (...inputs: readonly string[]) =>
     act(
       'github-actions.yml',
@@ -265,7 +266,8 @@ await t.test('act runs the example for GitHub', needing('act'), async (t) => {
 })
 
 await t.test('the example for GitLab deploys what is approved, and nothing else', async (t) => {
-  const [cwd, IMAGE] = [stage.clone(), imageOf('gitlab')]
+  const cwd = stage.clone()
+  const IMAGE = imageOf('gitlab')
   const job = (name: string, more: Variables = {}, url?: string) =>
     gitLab('gitlab-ci.yml', name, cwd, { IMAGE, REASON: '', AGAIN: '', ...more }, url)
   const results = () => variablesIn(path.join(cwd, 'countersign-gate.env'))

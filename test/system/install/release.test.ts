@@ -53,7 +53,8 @@ const folder = t.testdir({
     },
   },
 })
-const [root, calls] = [path.join(folder, 'repository'), path.join(folder, 'calls')]
+const root = path.join(folder, 'repository')
+const calls = path.join(folder, 'calls')
 const released = (name = '') => path.join(root, 'release', name)
 for (const [name, text] of Object.entries(standIns))
   fs.writeFileSync(path.join(folder, name), text, { mode: 0o755 })

@@ -33,7 +33,9 @@ const certificates = await api.issue('webhook')
 let webhook = await runWebhook(api, stage.directory, certificates)
 t.teardown(() => webhook.kill('SIGKILL'))
 
-const [approved, unknown, revocable] = [imageOf(1), imageOf(2), imageOf(3)]
+const approved = imageOf(1)
+const unknown = imageOf(2)
+const revocable = imageOf(3)
 const own = 'countersign-admission'
 const podsIn = (namespace: string) => `/api/v1/namespaces/${namespace}/pods`
 const pods = podsIn('shop')

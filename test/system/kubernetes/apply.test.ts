@@ -23,7 +23,8 @@ import { fieldsIn, sourceOf, tryEveryField } from './derive-pod-defaults.js'
 const api = await KubernetesApi.start()
 t.teardown(() => api.stop())
 api.runControllers()
-const [good, bad] = [imageOf(1), imageOf(2)]
+const good = imageOf(1)
+const bad = imageOf(2)
 const kubelet = standInForKubelet(api, (pod) => !JSON.stringify(pod['spec']).includes(bad))
 t.teardown(() => kubelet.stop())
 

@@ -121,7 +121,8 @@ export interface Field {
 }
 
 export function fieldsIn({ absent, zero, set }: Trials): readonly Field[] {
-  const [ifAbsent, ifZero] = [new Map(leavesOf(absent.made)), new Map(leavesOf(zero.made))]
+  const ifAbsent = new Map(leavesOf(absent.made))
+  const ifZero = new Map(leavesOf(zero.made))
   return leavesOf(set.sent).map(([path, value]) => ({
     rule: path.split('.').slice(-2).join('.'),
     usual: ifAbsent.get(path) === '' ? undefined : ifAbsent.get(path),

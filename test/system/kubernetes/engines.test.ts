@@ -169,7 +169,8 @@ for (const [manager, ...flags] of [
     const rolledOut = (index: number) =>
       reported(({ revision, problem }) => revision === index && problem === undefined)
     const good = releaseOf(web(), service())
-    const [file, added] = [`${folder}/engine/shop/release.yaml`, `${folder}/engine/shop/added.txt`]
+    const file = `${folder}/engine/shop/release.yaml`
+    const added = `${folder}/engine/shop/added.txt`
     async function* watch(): AsyncGenerator<WatchEvent, void> {
       await failing(1, 'does not exist')
       await sync()
@@ -256,7 +257,8 @@ await t.test('a stage waits for its engine, and a rollback reaches every engine'
 
   async function replica(name: string) {
     const { folder, kubectl, watching, run, read } = await team(t, name)
-    const [plan, to] = [`${folder}/${name}.json`, `${folder}/${name}.yaml`]
+    const plan = `${folder}/${name}.json`
+    const to = `${folder}/${name}.yaml`
     const written = () => readFile(to, 'utf8').catch(() => '')
     const offered = (text: string) =>
       api.until(`${text} for ${name}`, async () => (await written()).includes(`"${text}"`))
@@ -288,7 +290,8 @@ await t.test('a stage waits for its engine, and a rollback reaches every engine'
       () => adoption(id),
       (now) => at(now, 'applied') === 2,
     )
-  const [canary, rest] = [await replica('canary'), await replica('rest')]
+  const canary = await replica('canary')
+  const rest = await replica('rest')
   await Promise.all([canary.start(), rest.start(), canary.sync('old'), rest.sync('old')])
   await appliedByBoth(first)
 

@@ -38,7 +38,8 @@ const migration = (version: string, phase = 'pre'): JsonObject =>
   job('migrate', `${phase}-install,${phase}-upgrade`, { args: [version] })
 const release = (version: string, ...more: readonly JsonObject[]): Json =>
   releaseOf(settings({ version }), ...more)
-const [good, bad] = [release('good', migration('good')), release('bad', migration('bad'))]
+const good = release('good', migration('good'))
+const bad = release('bad', migration('bad'))
 
 /** Makes it a plan of release 0.3. */
 function unnamed(plan: ManualPlan): void {

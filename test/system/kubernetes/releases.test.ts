@@ -29,7 +29,8 @@ t.teardown(() => stage.close())
 const webhook = await startWebhook(api, stage.directory)
 t.teardown(() => webhook.kill('SIGKILL'))
 
-const [good, bad] = [imageOf(1), imageOf(2)]
+const good = imageOf(1)
+const bad = imageOf(2)
 const path = releasePath('prod/shop')
 
 /** It leaves out, or writes in another way, as much as possible of what the API server fills in. */

@@ -95,7 +95,8 @@ export async function standInForArgo(shop: Shop): Promise<(outcome?: Outcome) =>
   return async (outcome = 'healthy') => {
     const { body } = await api.request('GET', `${route}/shop-eu`)
     const objects = objectsOf(await pushed(shop))
-    const [hooks, others] = [objects.filter(isHook), objects.filter((one) => !isHook(one))]
+    const hooks = objects.filter(isHook)
+    const others = objects.filter((one) => !isHook(one))
     if (
       at(body, 'status', 'operationState', 'phase') === 'Running' ||
       isDeepStrictEqual(others, applied)

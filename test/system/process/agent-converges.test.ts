@@ -67,7 +67,8 @@ await change('--set-file=/sys/policies/live=rule.yaml')
 
 for (const service of ['probed', 'unprobed']) {
   await t.test(`a rollback to values that it has never tried: ${service}`, how, async (t) => {
-    const [set, replica] = [`--set=/live/${service}`, `${service}-1`]
+    const set = `--set=/live/${service}`
+    const replica = `${service}-1`
     await change(`${set}/size=small ${set}/mode=fast`)
     await change(`${set}/size=typo`)
     await change(`${set}/size=second-typo`)

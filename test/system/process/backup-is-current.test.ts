@@ -84,7 +84,8 @@ await t.test('after old leaves were removed, services start and backups begin', 
   const stage = await ProcessCluster.open({ nodes: 1, environment })
   t.teardown(() => stage.close())
   const folder = t.testdir()
-  const [early, late] = [path.join(folder, 'early'), path.join(folder, 'late')]
+  const early = path.join(folder, 'early')
+  const late = path.join(folder, 'late')
   const tlog = `http://${stage.cluster.file.nodes[0]?.status ?? ''}/tlog`
   await stage.carry('Set once', { '/prod/shop/currency': 'EUR' })
   t.match(await stage.countersign('backup', early, ...patient), { ok: true })

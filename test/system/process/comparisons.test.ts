@@ -90,7 +90,8 @@ const untilLive = (id: string): Promise<boolean> =>
 
 /** Two replicas have moved from the database `old` to `new`, and have run that well. */
 async function moved(service: string, start: Start) {
-  const [prefix, folder] = [`${prefixes.atOnce}${service}/`, path.join(harness.directory, service)]
+  const prefix = `${prefixes.atOnce}${service}/`
+  const folder = path.join(harness.directory, service)
   const at = (name: string): string => path.join(folder, name)
   const names = [`${service}-1`, `${service}-2`]
   mkdirSync(folder)
@@ -140,7 +141,8 @@ await t.test('a replica reads from the receipt whether a change may be tested', 
   t.equal(await ledger.automaticRollbackUntil(id), at + 15 * 60_000)
   t.equal(await untilOf(`--set=${prefixes.atOnce}b=1`, '--rollback=none'), 0)
   t.equal(await untilOf('--set=/prod/without-reports=1'), 0)
-  const [alice, secret] = [await harness.signerOf('alice'), `${prefixes.atOnce}c`]
+  const alice = await harness.signerOf('alice')
+  const secret = `${prefixes.atOnce}c`
   const composed = composePropose({
     clusterId: harness.cluster.file.clusterId,
     person: 'alice',

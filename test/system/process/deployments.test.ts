@@ -46,7 +46,8 @@ async function approve(changeId: string, people = ['bob', 'carol']): Promise<voi
 await t.test(
   'a gate outlasts an interrupt and a lost leader, and ends with a receipt',
   async (t) => {
-    const [one, other] = [gate(), gate()]
+    const one = gate()
+    const other = gate()
     const changeId = await one.says(changeIn)
     t.equal(await other.says(changeIn), changeId, 'two jobs at once wait for one change')
     t.equal(await one.cancel(), 130)

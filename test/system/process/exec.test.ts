@@ -296,7 +296,9 @@ await t.test(
 
 await t.test('behind an edge that is cut off, only a job with a cache runs', async (t) => {
   const at = async (): Promise<string> => `${localHost}:${await reservePort()}`
-  const [grpc, http, nowhere] = [await at(), await at(), await at()]
+  const grpc = await at()
+  const http = await at()
+  const nowhere = await at()
   await countersign('edge', 'certificate', localHost)
   const edge = (...options: readonly string[]) =>
     start(

@@ -25,7 +25,8 @@ await t.test('seven commands create a cluster that takes a change', async (t) =>
 
   const killed = init()
   replaced.set('INVITATION', await killed.says(/join (cs1\S+) /))
-  const [firstTry, bob] = [join('node-1'), join('bob')]
+  const firstTry = join('node-1')
+  const bob = join('bob')
   const nodeCode = await firstTry.says(/fingerprint of node-1 +(\S+)\n/)
   for (const each of [firstTry, bob]) await each.says(/The founder has your request/)
   await Promise.all([firstTry.kill(), killed.kill()])

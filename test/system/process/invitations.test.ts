@@ -63,7 +63,8 @@ async function started(
   return { printed: await Promise.race([printed, failed()]), ended }
 }
 
-const [tokenForm, codeForm] = [/cs1[\w-]+/, /(\w{4}-){3}\w{4}/]
+const tokenForm = /cs1[\w-]+/
+const codeForm = /(\w{4}-){3}\w{4}/
 
 async function invite(words: string): Promise<string> {
   return String((await as('alice', `invite ${words} --json`)).json.result['invitation'])

@@ -56,7 +56,8 @@ dns.lookup = (name, options, done = options) =>
   )
   return { NODE_OPTIONS: `--require ${file}` }
 }
-const [inside, outside] = [resolving(names), resolving([])]
+const inside = resolving(names)
+const outside = resolving([])
 
 const laptop = (line: string, who = 'team', variables = {}): Started =>
   homes.start(who, wordsOf(`--yes --timeout 60s ${line}`), { ...outside, ...variables })

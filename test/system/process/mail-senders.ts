@@ -11,7 +11,8 @@ export interface MailServer {
 }
 
 export async function serveMail(t: Test, host: string): Promise<MailServer> {
-  const [passwords, logins] = [new Set<string>(), new Map<string, string>()]
+  const passwords = new Set<string>()
+  const logins = new Map<string, string>()
   function logIn(encoded: string): string {
     const [, sender = '', password = ''] = Buffer.from(encoded, 'base64').toString().split('\0')
     logins.set(sender, password)

@@ -101,10 +101,8 @@ await t.test('a prefetched answer serves once, and only the call that it stands 
   t.teardown(() => client.close())
   const id = await propose('/prod/shop/port=9090')
   const query = { idPrefix: id, asker: 'bob', withReceipts: false }
-  const [forget, forgetLater] = [
-    await client.prefetchReview?.(query),
-    await client.prefetchReview?.(query),
-  ]
+  const forget = await client.prefetchReview?.(query)
+  const forgetLater = await client.prefetchReview?.(query)
   for (const person of ['bob', 'carol']) await cs('approve', id, `--as=${person}`, '--yes')
   const stateFor = async (asker: string) => (await client.getChange(id, { asker })).value.state
   forgetLater?.()

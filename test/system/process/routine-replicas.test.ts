@@ -17,7 +17,8 @@ const { client, directory } = cluster
 const at = (name: string): string => path.join(directory, name)
 const read = (name: string): string =>
   existsSync(at(name)) ? readFileSync(at(name), 'utf8').trim() : ''
-const [prefix, mode] = ['/prod/shop/', '/prod/shop/MODE']
+const prefix = '/prod/shop/'
+const mode = '/prod/shop/MODE'
 
 function start(command: string, ...words: readonly string[]): void {
   const child = spawn(
@@ -104,7 +105,9 @@ start(
 const upstreams = { 1: cluster.cluster.file.nodes[0]?.client ?? '', 2: `${edgeHost}:7600` }
 // Each replica writes its value into a file with its name, and is unhealthy if that begins with "bad".
 for (const [number, address] of Object.entries(upstreams)) {
-  const [exec, agent, library] = [`exec-${number}`, `agent-${number}`, `library-${number}`]
+  const exec = `exec-${number}`
+  const agent = `agent-${number}`
+  const library = `library-${number}`
   const shared = ['--as=alice', `--address=${address}`]
   start(
     'exec',

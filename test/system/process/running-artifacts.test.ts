@@ -22,7 +22,8 @@ await t.test('exec, the agent and the library say what they run', async (t) => {
   for (const name of ['shop:1.4', 'shop:1.5']) await stage.carry(name, approval(name, 'prod/shop'))
   await stage.carry('till:1', approval('till:1', 'prod/till'))
   const shop = new ReportingShop(t, stage)
-  const [before, after] = [pinned('shop:1.4'), pinned('shop:1.5')]
+  const before = pinned('shop:1.4')
+  const after = pinned('shop:1.5')
   const old = [shop.exec('exec-1', before), await shop.agent('agent-1', before)]
   shop.exec('exec-2', before, `--artifact=${after}`)
   await shop.agent('agent-2', before, `--artifact=${after}`)

@@ -115,7 +115,8 @@ for (const replica of replicas) {
 
 await t.test('two rollouts make three configurations, and their rollbacks one', async (t) => {
   await shown('old old,old old,old old', 'healthy', 'First,First,First')
-  const [a, b] = [await canary('shop-1', 'A'), await canary('shop-2', 'B')]
+  const a = await canary('shop-1', 'A')
+  const b = await canary('shop-2', 'B')
   const { cells } = await shown('new old,old new,old old', 'updating', 'A,B,First')
   const running = [
     { changeId: b, without: [a], units: 1 },

@@ -14,7 +14,8 @@ import { curlMail, pythonShop, serveMail } from './mail-senders.js'
 const skip =
   spawnSync('sh', ['-c', 'python3 -V && curl -V']).status !== 0 && 'needs python3 and curl'
 const [nodeHost = '', mailHost = '', ...shopHosts] = loopbackHosts(4)
-const [first, second] = ['kT9vq2LmX4wz8Rb1', 'Zp4hW7nQ1sd6Yc3e']
+const first = 'kT9vq2LmX4wz8Rb1'
+const second = 'Zp4hW7nQ1sd6Yc3e'
 const names = ['shop', 'blog', 'search']
 const homes = await openHomes(t)
 const at = (who: string, name: string): string => path.join(homes.folderOf(who), name)

@@ -100,7 +100,8 @@ await t.test('it opens the keys of ssh-keygen, and says why it refuses one', asy
     const code = `import countersign as c; print(c.Signer.from_file('a', '${name}', ${passphrase}).key_id)`
     return (await python(['-c', code])).output
   }
-  const [plain, locked] = [make('plain', 'ed25519', ''), make('locked', 'ed25519', 'größe')]
+  const plain = make('plain', 'ed25519', '')
+  const locked = make('locked', 'ed25519', 'größe')
   make('ecdsa', 'ecdsa', '')
   const lines = readFileSync(path.join(folder, 'plain'), 'utf8').split('\n')
   writeFileSync(path.join(folder, 'cut'), lines.toSpliced(2, 4).join('\n'), { mode: 0o600 })

@@ -31,7 +31,8 @@ const withRollback = {
 } as const
 
 function setup() {
-  const [eu, us] = [new ReceiptHarness({}, 19), usHarness(withRollback, 19)]
+  const eu = new ReceiptHarness({}, 19)
+  const us = usHarness(withRollback, 19)
   eu.tick(minute)
   follow(us, documentOf(eu))
   /** Each call counts one, and so does each change in a list. */

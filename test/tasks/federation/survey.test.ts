@@ -10,7 +10,9 @@ import { signerOf } from '../../support/state-machine/harness.js'
 type Times = readonly [logTime: number, ...signed: number[]]
 
 const msOf = (seconds: number): Ms => Date.UTC(2026, 0) + 1000 * seconds
-const [move, correction, byHand] = ['1'.repeat(32), '2'.repeat(32), '3'.repeat(32)]
+const move = '1'.repeat(32)
+const correction = '2'.repeat(32)
+const byHand = '3'.repeat(32)
 
 function signedAt(seconds: number, index = 10) {
   const signer = signerOf('alice')

@@ -38,7 +38,8 @@ function settingsOf(file: string): readonly Setting[] {
 }
 
 function plan(cluster: Cluster, file: string, more: Partial<Comparing> = {}) {
-  const [settings, entries] = [settingsOf(file), [...cluster.values()]]
+  const settings = settingsOf(file)
+  const entries = [...cluster.values()]
   const values = settings
     .filter(({ path }) => !cluster.has(path))
     .map(({ path, value }): DiffView => ({ path, modRevision: 0, after: { kind: 'value', value } }))
@@ -183,10 +184,13 @@ await t.test('added settings share no path, and hold in any subset of the change
   const rounds = fc.array(fc.array(copy, { minLength: 1, maxLength: 5 }), { maxLength: 4 })
   const first = fc.constantFrom('b s.c s.t.d on.e y', 'y s.t.d=no s.c on.e b', 'b c y')
   const property = fc.property(first, rounds, (start, all) => {
-    let [cluster, words, serial] = [imported(start), start.split(' '), 0]
+    let cluster = imported(start)
+    let words = start.split(' ')
+    let serial = 0
     for (const copies of all) {
       const plans = copies.map(({ additions, isActive }) => {
-        const [own, person] = [[...words], String(serial)]
+        const own = [...words]
+        const person = String(serial)
         for (const { at, section, name, value } of additions) {
           const isKnown = section.includes('#') || start.includes(section)
           const folder = isKnown ? section.replace('#', person) : ''

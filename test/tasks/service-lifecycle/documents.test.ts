@@ -48,7 +48,9 @@ function after(kind: string, value: object, by: NameSubstitution): unknown {
   return op === undefined ? 'same' : 'value' in op ? op.value : 'deleted'
 }
 
-const [old, moved, cart] = ['/prod/shop/a', '/prod/store/a', '/prod/cart/a'] as const
+const old = '/prod/shop/a'
+const moved = '/prod/store/a'
+const cart = '/prod/cart/a'
 const choices = (...lists: string[][]): object => ({
   choices: lists.map((paths) => paths.map((path) => ({ path, values: [1] }))),
 })

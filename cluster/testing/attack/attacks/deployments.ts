@@ -15,7 +15,8 @@ export const where = 'prod/shop'
 /** Returns an image reference and the value that approves it. `build` stands in for the bytes of the image. */
 export function deploymentOf(build: string): { digest: string; image: string; approval: Values } {
   const hex = sha256Hex(Buffer.from(build))
-  const [artifact, digest] = ['registry.example/shop', `sha256:${hex}`]
+  const artifact = 'registry.example/shop'
+  const digest = `sha256:${hex}`
   const approval = { [`/deployments/${where}/sha256-${hex}`]: { artifact, digest, target: where } }
   return { digest, image: `${artifact}@${digest}`, approval }
 }

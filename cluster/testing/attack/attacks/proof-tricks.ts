@@ -54,7 +54,8 @@ export const proofTricks: Attack = {
     const { entries } = await target.certified(changeId)
     await auditor.mustFollow(target.logUrlOf('node-1'))
     const index = entries.findIndex((entry) => Buffer.from(entry).includes(changeId))
-    const [leaf, proof] = [auditor.file('leaf'), auditor.file('entry.tlog-proof')]
+    const leaf = auditor.file('leaf')
+    const proof = auditor.file('entry.tlog-proof')
     await writeFile(leaf, entries[index] ?? '')
     const out = ['--index', String(index), '--out', proof]
     await auditor.mustRun('audit', 'proof', auditor.file('mirror'), ...out)

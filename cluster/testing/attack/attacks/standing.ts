@@ -32,7 +32,8 @@ export const stretchedChoice: Attack = {
   showsLimit: true,
   run: async (record, target) => {
     const { actors } = await target.sandbox()
-    const [path, standing] = ['/prod/baked/replicas', 'scaling']
+    const path = '/prod/baked/replicas'
+    const standing = 'scaling'
     const approval = await actors.activate(choosing(standing, path))
     const use = using(actors, 'mallory', standing)
     await record.refused('sets a number outside the range', 'NOT_COVERED', use({ [path]: 0 }))
@@ -80,7 +81,9 @@ export const stretchedForm: Attack = {
   showsLimit: true,
   run: async (record, target) => {
     const { actors } = await target.sandbox()
-    const [staging, production, image] = ['/staging/image', '/prod/image', 'shop/web:evil']
+    const staging = '/staging/image'
+    const production = '/prod/image'
+    const image = 'shop/web:evil'
     await record.refused('asks for a form in production', 'NOT_COVERED', () =>
       actors.propose('mallory', imagesAt(production)),
     )
@@ -119,7 +122,8 @@ export const endlessChange: Attack = {
   what: 'a temporary value is kept beyond its end',
   run: async (record, target) => {
     const { actors, harness } = await target.sandbox()
-    const [path, standing] = ['/prod/baked/verbosity', 'debugging']
+    const path = '/prod/baked/verbosity'
+    const standing = 'debugging'
     await actors.activate(choosing(standing, path, { lasts: '2h' }))
     await record.refused(
       'leaves out the end',

@@ -63,7 +63,8 @@ export class Service {
 
   async #startIn(original: string): Promise<Replica> {
     const number = this.#replicas.length + 1
-    const [unit, folder] = [`${this.name}-${number}`, `${this.joinedFolder}-${number}`]
+    const unit = `${this.name}-${number}`
+    const folder = `${this.joinedFolder}-${number}`
     // The running replica may rename a temporary file during the copy.
     await waitFor(`${original} cannot be copied.`, withinMs, () =>
       cp(original, folder, { recursive: true }).then(

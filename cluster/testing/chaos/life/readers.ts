@@ -75,7 +75,8 @@ export class Readers {
   }
 
   async #plans(): Promise<readonly ReaderPlan[]> {
-    const [host, folder] = [this.#host, this.#folder]
+    const host = this.#host
+    const folder = this.#folder
     const service = path.join(import.meta.dirname, 'services/service.js')
     const library = [process.execPath, service, 'cluster', prefix, 'cache']
     const program = (name: string) => [process.execPath, programPath, name, '--dir', 'cluster']
@@ -85,9 +86,11 @@ export class Readers {
       const tls = ['--certificate', `${out}.pem`, '--certificate-key', `${out}.key.pem`]
       return [...program(name), '--data', 'data', '--http', http, ...tls]
     }
-    const [plan, written] = [path.join(folder, 'plan.yaml'), path.join(folder, 'value')]
+    const plan = path.join(folder, 'plan.yaml')
+    const written = path.join(folder, 'value')
     await writeFile(plan, `service: life\nfiles: [{from: ${prefix}value, to: value}]\n`)
-    const [edge, webhook] = [`${host}:7500`, `${host}:7501`]
+    const edge = `${host}:7500`
+    const webhook = `${host}:7501`
     return [
       { name: 'library', command: library },
       {

@@ -75,7 +75,8 @@ export const membership: Nemesis = {
     const { chaos, random, signal } = strike
     const first = await joinerAt(strike)
     const second = await joinerAt(strike)
-    const [old, young] = [first.node.id, second.node.id]
+    const old = first.node.id
+    const young = second.node.id
     try {
       chaos.journal.note('fault', 'is added', [old])
       await governedChange(strike, 'node', 'add', old, '--peer', first.peer)

@@ -147,8 +147,10 @@ export class ProgramFleet extends MeasuredFleet<Slot> implements WatchedFleet {
         (body) => this.#service.program !== 'store' || body === storeAnswer,
       )
       if (answer === 'hangs' && this.#service.hasProbe) child?.kill('SIGTERM')
-      if (answer === 200) [slot.good, slot.gap] = [(slot.good ?? 0) + 1, undefined]
-      else if (slot.good !== undefined) this.#noteFailure(slot, askedMs, answer !== 'down')
+      if (answer === 200) {
+        slot.good = (slot.good ?? 0) + 1
+        slot.gap = undefined
+      } else if (slot.good !== undefined) this.#noteFailure(slot, askedMs, answer !== 'down')
       await delay(askEveryMs)
     }
   }

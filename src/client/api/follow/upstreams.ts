@@ -243,7 +243,8 @@ export class Upstreams {
     if (members.length === 0 || areSameNodes(members, this.#nodes)) return false
     const isGiven = ({ client }: NamedMember): boolean => this.#others.includes(client)
     if (this.#nodes.length === 0 && !members.some(isGiven)) return false
-    const [digest, nowMs] = [digestOf([members, this.#nodes]), performance.now()]
+    const digest = digestOf([members, this.#nodes])
+    const nowMs = performance.now()
     if (digest !== this.#tried.digest) this.#backoff.reset()
     else if (nowMs < this.#tried.againAtMs) return false
     this.#tried = { digest, againAtMs: nowMs + this.#backoff.nextMs() }

@@ -161,7 +161,8 @@ export function openRequest(json: unknown): OpenedRequest {
     const message = `The request has ${bytes.length} bytes, and the limit is ${limit}.`
     throw new CountersignError('TOO_LARGE', message, { details: { size: bytes.length, limit } })
   }
-  const [holder, made] = [fromBase64(terms.holder), fromBase64(textOf(signature))]
+  const holder = fromBase64(terms.holder)
+  const made = fromBase64(textOf(signature))
   if (holder === null || made === null || !verifyStrict(holder, bytes, made)) {
     throw new CountersignError('BAD_SIGNATURE', 'The request was not made with this invitation.')
   }
@@ -191,7 +192,9 @@ export function termsIn(json: unknown): SignedTerms {
     (each) => each === given['adds'],
   )
   const text = (name: string): string => textOf(given[name])
-  const [clusterId, keyId, id] = [text('clusterId'), text('keyId'), text('id')]
+  const clusterId = text('clusterId')
+  const keyId = text('keyId')
+  const id = text('id')
   const groups = listOf(given['groups']).map(textOf)
   const { notAfter, program, replaces } = given
   const isValid =
@@ -204,7 +207,8 @@ export function termsIn(json: unknown): SignedTerms {
   if (adds === undefined || typeof notAfter !== 'number' || !isValid) {
     throw invalid('has no valid invitation')
   }
-  const [holder, signature] = [text('holder'), text('signature')]
+  const holder = text('holder')
+  const signature = text('signature')
   return {
     clusterId,
     keyId,

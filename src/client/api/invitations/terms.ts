@@ -57,7 +57,8 @@ export function isSignedBy(terms: SignedTerms, key: PersonKey): boolean {
 export type KeySignature = Pick<SignedTerms, 'keyId' | 'signature'>
 
 export function isSignatureOf(key: PersonKey, given: KeySignature, bytes: Uint8Array): boolean {
-  const [decoded, signature] = [decodePersonKey(key), fromBase64(given.signature)]
+  const decoded = decodePersonKey(key)
+  const signature = fromBase64(given.signature)
   if (decoded.kind === 'refused' || decoded.keyId !== given.keyId || signature === null)
     return false
   return verifyStrict(decoded.publicKey, bytes, signature)

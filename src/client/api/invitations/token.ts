@@ -200,7 +200,8 @@ function readLast(
 function readPins(reader: Reader): ClusterPins {
   const pins = {
     nodes: reader.list(() => {
-      const [id, client] = [reader.text(isId), reader.text(isAddress)]
+      const id = reader.text(isId)
+      const client = reader.text(isAddress)
       const written = reader.text(() => true)
       const status = written.startsWith(':') ? hostOf(client) + written : written
       if (!isAddress(status)) throw damaged()

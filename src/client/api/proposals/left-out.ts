@@ -56,7 +56,8 @@ export async function findLeftOut(
   const rules = stated.concat(usualPromotionOf(stated) ?? [])
   const promotions = rules.flatMap(({ promote }) => promote ?? [])
   const meant = promotions.filter(({ to }) => written.some((path) => path.startsWith(to)))
-  const [origins, writes] = [meant.map(({ from }) => from), new Set(written)]
+  const origins = meant.map(({ from }) => from)
+  const writes = new Set(written)
   const reader = new SourceReader(client, read)
   const found: LeftOutWrite[] = []
   const seen = new Set(changeIds)
@@ -145,7 +146,8 @@ class SourceReader {
     if (state !== 'ACTIVE' || activation === undefined) return 'not-active'
     const entries = await unlessHidden(entriesAt(this.#client, [from, to], this.#read))
     if (entries === undefined) return undefined
-    const [source, target] = [entries.get(from), entries.get(to)]
+    const source = entries.get(from)
+    const target = entries.get(to)
     const page = { limit: 1, before: activation.index + 1, ...this.#read }
     const write =
       source?.modRevision === activation.index

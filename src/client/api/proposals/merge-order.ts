@@ -47,7 +47,8 @@ function* longestInOrder(names: Names, order: Names): Iterable<string> {
   const ends: Chain[] = []
   for (const name of names) {
     const rank = ranks.get(name) ?? 0
-    let [low, high] = [0, ends.length]
+    let low = 0
+    let high = ends.length
     while (low < high) {
       const middle = (low + high) >> 1
       if ((ends[middle]?.rank ?? 0) < rank) low = middle + 1

@@ -71,7 +71,8 @@ async function rebaseLayout(
   const content = await contentAt(client, path, revision)
   const base = parseLayout('value' in content ? content.value : undefined) ?? emptyLayout
   const layouts = layoutsIn(values)
-  const [mine, theirs] = [own ?? emptyLayout, layouts.get(path) ?? emptyLayout]
+  const mine = own ?? emptyLayout
+  const theirs = layouts.get(path) ?? emptyLayout
   const namesWith = (layout: Layout, paths: readonly Path[]): Folders =>
     foldersOf(top, layout, new Map([...layouts, [path, layout]]), paths)
   const present = namesWith(theirs, [...values.keys()])
@@ -111,7 +112,9 @@ function mergeEntries<Entry extends Json>(
   sides: Sides,
   of: (layout: Layout) => ReadonlyMap<string, Entry>,
 ): Map<string, Entry> {
-  const [base, mine, theirs] = [of(sides.base), of(sides.mine), of(sides.theirs)]
+  const base = of(sides.base)
+  const mine = of(sides.mine)
+  const theirs = of(sides.theirs)
   const merged = new Map<string, Entry>()
   for (const key of new Set([...mine.keys(), ...theirs.keys()])) {
     const isEdited = canonicalText(mine.get(key) ?? null) !== canonicalText(base.get(key) ?? null)

@@ -156,7 +156,8 @@ const namedMax = 3
 
 /** The default title of edited values. It names them after the folder that has them all, and quotes none. */
 export function titleOfEdits(ops: readonly Write[]): string {
-  const [deleted, written] = [valuesOf(ops, 'delete'), valuesOf(ops, 'put')]
+  const deleted = valuesOf(ops, 'delete')
+  const written = valuesOf(ops, 'put')
   const values = [...deleted, ...written]
   const folder = commonFolderOf(values.length > 0 ? values : ops)
   if (values.length === 0) return titleOfBoth('', 'Update', 'the order and quotes', ` in ${folder}`)

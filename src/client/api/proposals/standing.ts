@@ -143,7 +143,8 @@ function coveredOps(
   if (puts.length < given.length) return undefined
   const spellings = (approval.choices ?? [[]]).map((choice) =>
     puts.map((op, at) => {
-      const [allowed, { value }] = [choice[at], op]
+      const allowed = choice[at]
+      const { value } = op
       if (typeof value === 'object' || (allowed && allowsValue(allowed, value))) return op
       return { ...op, value: String(value) }
     }),

@@ -85,7 +85,8 @@ export async function readFolder(
   source: FolderSource,
   folder: string,
 ): Promise<readonly EntryView[] | undefined> {
-  const [prefix, limit] = [`${folder}/`, flagValuesMax + 1]
+  const prefix = `${folder}/`
+  const limit = flagValuesMax + 1
   try {
     const entries = (await source.list?.(prefix, { reader: 'tree', limit }))?.value
     return entries?.length === limit ? undefined : entries

@@ -154,7 +154,8 @@ async function seal(
       'Divide the services among several prefixes, and seal the secret under each. One change can write them all.',
     )
   }
-  const [list, keyReference] = [listServices(services), writeSealedFor(services)]
+  const list = listServices(services)
+  const keyReference = writeSealedFor(services)
   const age = await import('age-encryption')
   const encrypter = new age.Encrypter()
   encrypter.addRecipient({

@@ -133,7 +133,8 @@ function parseRange(
   to: string,
   current: Json | undefined,
 ): AllowedValues {
-  const [min, max] = [Number(from), Number(to)]
+  const min = Number(from)
+  const max = Number(to)
   if (min > max) throw usage(`${path}: the range runs backwards.`, `Write ${to}..${from}.`)
   const hasFraction = (from + to).includes('.')
   if (typeof current === 'string' && /^-?\d+$/.test(current) && !hasFraction) {
@@ -195,7 +196,8 @@ function splitSetting(text: string, example: string): readonly [path: string, re
 /** Splits at a separator, but not inside double quotes or brackets. */
 function splitOutsideJson(text: string, separator: RegExp): readonly string[] {
   const parts: string[] = []
-  let [depth, start] = [0, 0]
+  let depth = 0
+  let start = 0
   for (const { 0: token, index } of text.matchAll(/"(?:[^"\\]|\\.)*"|[^]/g)) {
     if (token === '[' || token === '{') depth++
     else if (token === ']' || token === '}') depth--

@@ -198,7 +198,8 @@ async function findChoosers(
   const known = `Groups: ${found.groups.join(', ')}. \`countersign people\` lists people and pipelines.`
   const texts = given.flatMap((text) => splitList(text))
   if (texts.length === 0) throw usage('Say who may use it.', `Add --by NAME. ${known}`)
-  const [people, groups] = [new Set<string>(), new Set<string>()]
+  const people = new Set<string>()
+  const groups = new Set<string>()
   for (const text of texts) {
     const [, kind, name = ''] = /^(?:(group|person):)?(.*)$/s.exec(text) ?? []
     const isGroup = kind !== 'person' && found.allGroups.includes(name)

@@ -150,7 +150,8 @@ export class CountersignProvider implements Provider {
     for (const path of paths) {
       const all = folders.find((folder) => path.startsWith(folder))
       if (all === undefined) continue
-      let [stored, named] = ['', '']
+      let stored = ''
+      let named = ''
       for (const segment of path.slice(all.length).split('/')) {
         const name = this.#nameOf(all + stored, segment)
         keys.add(named + name).add(stored + segment)

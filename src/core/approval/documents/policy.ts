@@ -312,7 +312,8 @@ export const policyRow: DocumentKind<PolicyDocument | 'deleted'> = {
       ? invalid(`/sys/policies/${name}`, 'does not exist')
       : null,
   weakens: (written, name, { before, deadlines, featureLevel }) => {
-    const [old, after] = [before.policy(name) ?? noRules, written === 'deleted' ? noRules : written]
+    const old = before.policy(name) ?? noRules
+    const after = written === 'deleted' ? noRules : written
     const people = { featureLevel, person: (id: string) => before.person(id) }
     return !tightensPolicy(old, after, deadlines) || dropsTrial(people, old.rules, after.rules)
   },

@@ -142,7 +142,8 @@ export function isAsWatchful(before: Metric, after: Metric): boolean {
 
 /** Adding or removing a threshold changes what counts as bad, so neither is provably as strict. */
 function isThresholdAsLow(before: Metric, after: Metric): boolean {
-  const [old, now] = [before.threshold, after.threshold]
+  const old = before.threshold
+  const now = after.threshold
   if (old === undefined || now === undefined) return old === now
   const isAsLow = before.direction === 'down' ? now.milli >= old.milli : now.milli <= old.milli
   return isAsLow && now.of <= old.of && now.samples >= old.samples

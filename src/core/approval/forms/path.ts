@@ -74,7 +74,8 @@ export function parseGlob(text: string): ParsedGlob | null {
 function parseSegment(part: string): Segment | null {
   const at = part.indexOf('*')
   if (at < 0) return isSegment(part) ? { kind: 'literal', text: part } : null
-  const [before, after] = [part.slice(0, at), part.slice(at + 1)]
+  const before = part.slice(0, at)
+  const after = part.slice(at + 1)
   // A second star ends up in `after`, where it is invalid. `.*` and `*.` are allowed.
   if (part.length > limits.pathSegmentBytesMax) return null
   return isRun(before) && isRun(after) ? { kind: 'star', before, after } : null
@@ -139,7 +140,8 @@ export function globsOverlap(a: ParsedGlob, b: ParsedGlob): boolean {
   for (let i = a.length; i >= 0; i--) {
     const row: boolean[] = new Array<boolean>(b.length + 1).fill(false)
     for (let j = b.length; j >= 0; j--) {
-      const [x, y] = [a[i], b[j]]
+      const x = a[i]
+      const y = b[j]
       if (x === undefined && y === undefined) row[j] = true
       else if (x?.kind === 'deep')
         row[j] = below[j] === true || (j < b.length && row[j + 1] === true)

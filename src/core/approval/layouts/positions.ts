@@ -74,7 +74,8 @@ export const positionsByFolder = caches.memoize(
 
 export function compareRanks(one: Rank, other: Rank): number {
   const at = one.findIndex((number, index) => number !== other[index])
-  const [mine, theirs] = [one[at], other[at]]
+  const mine = one[at]
+  const theirs = other[at]
   return mine === undefined || theirs === undefined ? one.length - other.length : mine - theirs
 }
 

@@ -115,7 +115,8 @@ function merge(a: Plan, b: Plan): Plan {
 }
 
 function interleave(a: Plan, b: Plan): Plan {
-  const [[x, ...afterX], [y, ...afterY]] = [a, b]
+  const [x, ...afterX] = a
+  const [y, ...afterY] = b
   if (x === undefined || y === undefined) return [...a, ...b]
   if ('share' in x && 'share' in y) {
     const both = { share: Math.min(x.share, y.share), bake: longer(x.bake, y.bake) }
@@ -125,10 +126,8 @@ function interleave(a: Plan, b: Plan): Plan {
     return [{ ...x, bake: longer(x.bake, y.bake) }, ...interleave(afterX, afterY)]
   }
   // A stage that the other plan has later waits for its place there.
-  const [xWaits, yWaits] = [
-    afterY.some((later) => hasSameLabels(later, x)),
-    afterX.some((later) => hasSameLabels(later, y)),
-  ]
+  const xWaits = afterY.some((later) => hasSameLabels(later, x))
+  const yWaits = afterX.some((later) => hasSameLabels(later, y))
   const isXFirst = xWaits === yWaits ? 'labels' in x : yWaits
   return isXFirst ? startWith(x, afterX, b) : startWith(y, afterY, a)
 }

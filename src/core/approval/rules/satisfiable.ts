@@ -175,7 +175,8 @@ function checkApprovalCount(inspection: Inspection, effective: EffectiveRule): R
     return refuse({ ...inspection, code: 'TOO_LARGE' }, effective, why, { seats: most })
   }
   if (rule.propose === undefined) return null
-  const [total, need] = [countApprovals(rule, 'low'), approvalsMinOfRule(inspection.minimum, rule)]
+  const total = countApprovals(rule, 'low')
+  const need = approvalsMinOfRule(inspection.minimum, rule)
   if (total >= need) return null
   const why = ruleText.belowMinimum({ floor: need, count: total })
   return refuse({ ...inspection, code: 'POLICY_BELOW_FLOOR' }, effective, why, {

@@ -79,7 +79,8 @@ const zero: Duration = '0s'
 
 /** Reports can hold a rollout and roll it back, so any edit of them takes a safeguard away or gives power. */
 function tightensRollout(before: Rule, after: Rule): boolean {
-  const [old, now] = [before.promote, after.promote]
+  const old = before.promote
+  const now = after.promote
   return (
     keepsStages(before, after) &&
     !addsLabels(before, after) &&

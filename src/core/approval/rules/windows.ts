@@ -97,7 +97,8 @@ function periodAt(rules: readonly EffectiveRule[], at: Ms): Period {
 
 /** An offset can move a span across the end of the week, which splits it. */
 function weeklySpans(window: Window, offsetMs: number): readonly Span[] {
-  const [begin, end] = [durationMs(window.from), durationMs(window.to)]
+  const begin = durationMs(window.from)
+  const end = durationMs(window.to)
   return daysFromEpoch.flatMap((name, day) => {
     if (!window.days.includes(name)) return []
     const from = (day * dayMs + begin - offsetMs + weekMs) % weekMs
@@ -124,8 +125,10 @@ function mergeSpans(spans: Span[]): readonly Span[] {
 function intersectSpans(a: readonly Span[], b: readonly Span[]): readonly Span[] {
   const common: Span[] = []
   for (let i = 0, j = 0; i < a.length && j < b.length;) {
-    const [x, y] = [a[i] as Span, b[j] as Span]
-    const [from, to] = [Math.max(x.from, y.from), Math.min(x.to, y.to)]
+    const x = a[i] as Span
+    const y = b[j] as Span
+    const from = Math.max(x.from, y.from)
+    const to = Math.min(x.to, y.to)
     if (from < to) common.push({ from, to })
     if (x.to < y.to) i++
     else j++

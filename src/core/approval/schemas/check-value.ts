@@ -527,7 +527,8 @@ const member = (above: ValueLocation, name: string | number, isKnown: boolean): 
 })
 
 function notKnown({ properties = {}, patternProperties = {} }: SchemaKeywords): string {
-  const [names, patterns] = [Object.keys(properties), Object.keys(patternProperties)]
+  const names = Object.keys(properties)
+  const patterns = Object.keys(patternProperties)
   const known = names.length === 0 ? '' : `; known are ${shownList(names)}`
   const matching = patterns.slice(0, shownMax).map((pattern) => cut(pattern))
   const others = patterns.length === 0 ? '' : `; a name may match ${matching.join(' or ')}`

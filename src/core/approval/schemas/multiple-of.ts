@@ -3,7 +3,8 @@ import type { Work } from './work.js'
 /** Divides the numbers as they are written in canonical JSON, so 0.3 is a multiple of 0.1 although no double is. */
 export function isMultipleOf(value: number, divisor: number, work: Work): boolean {
   if (Number.isInteger(divisor)) return value % divisor === 0
-  const [a, b] = [toDecimal(value), toDecimal(divisor)]
+  const a = toDecimal(value)
+  const b = toDecimal(divisor)
   const shift = a.exponent - b.exponent
   work.left -= stepsPerDivision + (Math.abs(shift) >>> 4)
   const scale = 10n ** BigInt(Math.abs(shift))

@@ -9,7 +9,8 @@ export function splitFragment(reference: string): readonly [address: string, fra
 /** Neither argument has a fragment. */
 export function resolveAddress(base: string, reference: string): string {
   if (reference === '') return base
-  const [from, to] = [splitUri(base), splitUri(reference)]
+  const from = splitUri(base)
+  const to = splitUri(reference)
   const isOwn = to.scheme !== '' || to.authority !== ''
   const start = (to.scheme || from.scheme) + (isOwn ? to.authority : from.authority)
   if (to.path.startsWith('/')) return start + pathFrom('/', to.path.slice(1)) + to.query

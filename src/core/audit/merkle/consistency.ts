@@ -79,7 +79,8 @@ export const verifyConsistencyByShape: VerifyConsistency = (proof) => {
   const inner = shape.inner - level
   if (rest.length !== inner + shape.border) return false
   const at = (first - 1n) >> BigInt(level)
-  const [inside, border] = [rest.slice(0, inner), rest.slice(inner)]
+  const inside = rest.slice(0, inner)
+  const border = rest.slice(inner)
   const older = foldBorder(foldLeftSiblings(seed, inside, at), border)
   const newer = foldBorder(foldInner(seed, inside, at), border)
   return isSameBytes(older, firstRoot) && isSameBytes(newer, secondRoot)

@@ -14,7 +14,8 @@ export function proveInclusion(
 ): readonly Uint8Array[] {
   if (index < 0n || index >= size || !isUint64(size)) throw new RangeError('no leaf of this tree')
   const path: Uint8Array[] = []
-  let [start, end] = [0n, size]
+  let start = 0n
+  let end = size
   while (end - start > 1n) {
     const middle = start + splitPoint(end - start)
     if (index < middle) {
@@ -49,7 +50,8 @@ export function consistencyRanges(first: bigint, second: bigint): readonly LeafR
     throw new RangeError('a consistency proof leads from a tree with leaves to one not smaller')
   }
   const ranges: LeafRange[] = []
-  let [start, end] = [0n, second]
+  let start = 0n
+  let end = second
   // True while the current subtree may be the whole first tree, whose root the verifier already has.
   let isWhole = true
   while (first < end) {

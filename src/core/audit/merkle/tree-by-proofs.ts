@@ -54,7 +54,8 @@ export class TreeByProofs {
 
   /** Returns the consistency proof, or null unless both sizes are known. */
   prove(first: bigint, second: bigint): readonly Uint8Array[] | null {
-    const [from, to] = [this.#placeOf(first), this.#placeOf(second)]
+    const from = this.#placeOf(first)
+    const to = this.#placeOf(second)
     if (from < 0 || to < from) return null
     return proofOf(rootsIn(this.#steps.slice(from, to + 1)), first, second)
   }
@@ -77,7 +78,8 @@ export class TreeByProofs {
       return { written: [kept], gone: [] }
     }
     const place = this.#firstFrom(tree.size)
-    const [before, after] = [this.#steps[place - 1], this.#steps[place]]
+    const before = this.#steps[place - 1]
+    const after = this.#steps[place]
     const known = rootsIn(this.#steps.slice(Math.max(0, place - 1)))
     for (const { size, root } of [first, second]) known.set(nameOf({ start: 0n, end: size }), root)
     for (const [i, range] of consistencyRanges(first.size, second.size).entries()) {
@@ -108,7 +110,8 @@ export class TreeByProofs {
     const [oldest, ...others] = this.#passing
     if (oldest === undefined || others.length < this.#passingMax) return { written: [], gone: [] }
     const at = this.#placeOf(oldest)
-    const [before, after] = [this.#steps[at - 1], this.#steps[at + 1]]
+    const before = this.#steps[at - 1]
+    const after = this.#steps[at + 1]
     invariant(after !== undefined, 'The largest tree is never forgotten.')
     const around = rootsIn(this.#steps.slice(Math.max(0, at - 1), at + 2))
     const joined = { ...after, way: proofBetween(around, before, after) }
@@ -123,7 +126,8 @@ export class TreeByProofs {
   }
 
   #firstFrom(size: bigint): number {
-    let [low, high] = [0, this.#steps.length]
+    let low = 0
+    let high = this.#steps.length
     while (low < high) {
       const middle = (low + high) >> 1
       if ((this.#steps[middle] as TreeStep).size < size) low = middle + 1

@@ -115,7 +115,8 @@ function expectPromise(json: Json): NodePromise {
 
 function expectReceipt(json: Json): Receipt {
   const given = expectObject(json, 'the receipt')
-  const [hasRisk, isRolledBack] = [Object.hasOwn(given, 'risk'), Object.hasOwn(given, 'takenBack')]
+  const hasRisk = Object.hasOwn(given, 'risk')
+  const isRolledBack = Object.hasOwn(given, 'takenBack')
   const more = ['risk', 'takenBack', 'lineage'].filter((name) => Object.hasOwn(given, name))
   const of = expectFields(json, 'the receipt', [...receiptFields, ...more, ...epochField(given)])
   return {

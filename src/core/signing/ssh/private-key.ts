@@ -40,17 +40,21 @@ const damaged: OpenedSshKey = { kind: 'unusable', why: 'the OpenSSH key is damag
 
 /** Returns null if the text is not an OpenSSH key file, or is damaged. */
 export function readOpenSshKey(text: string): OpenSshKey | null {
-  const [begin, end] = [text.indexOf(openSshHeader), text.indexOf(footer)]
+  const begin = text.indexOf(openSshHeader)
+  const end = text.indexOf(footer)
   if (begin < 0 || end < begin) return null
   const bytes = fromBase64(text.slice(begin + openSshHeader.length, end).replace(/\s/g, ''))
   if (bytes === null) return null
   return decodeSsh(bytes, (reader) => {
     if (reader.bytes(magic.length).toString('latin1') !== magic) return null
-    const [cipher, kdf, kdfOptions] = [reader.text(), reader.text(), reader.string()]
+    const cipher = reader.text()
+    const kdf = reader.text()
+    const kdfOptions = reader.string()
     const needsPassphrase = cipher !== 'none'
     if (kdf !== (needsPassphrase ? 'bcrypt' : 'none') || reader.uint32() !== 1) return null
     const publicKey = sshKeyOf(reader.string(), '')
-    const [secret, tag] = [reader.string(), reader.rest()]
+    const secret = reader.string()
+    const tag = reader.rest()
     return { publicKey, needsPassphrase, cipher, kdfOptions, secret, tag }
   })
 }

@@ -132,7 +132,8 @@ export function checkSplitsNothing(context: ReadContext, ops: readonly Op[]): Re
   if (!ops.some(mayAlterReaders)) return null
   const premature = checkRedactable(context, ops) ?? checkNothingNeeded(context, ops)
   if (premature !== null) return premature
-  const [before, after] = [readershipOf(state), readershipOf(state, ops)]
+  const before = readershipOf(state)
+  const after = readershipOf(state, ops)
   if (before.digest === after.digest) return null
   const splits = findSplits(context, before, after)
   const [first] = splits

@@ -64,7 +64,8 @@ type GrantOf =
 
 /** Returns the grant under the current rules, which approvers see before they sign. */
 export function decideGrant(context: ReadContext, change: ChangeRow): GrantOf {
-  const [body, binding] = [context.reader.body(change), context.reader.binding(change)]
+  const body = context.reader.body(change)
+  const binding = context.reader.binding(change)
   return inOwnSlice(context.state, `grant of ${change.changeId}`, body.ops, () =>
     grantFor(context, body, binding),
   )

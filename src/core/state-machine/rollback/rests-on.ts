@@ -85,7 +85,8 @@ export function withWhatTheyRestOn(
   if (predates(state.governance, 'authorities')) return writes
   return writes.map((first) => {
     const write = skipEnded(state, first, first.skips ?? undone.index, mustEnd)
-    const [path, below] = [write.op.path, write.skips ?? undone.index]
+    const path = write.op.path
+    const below = write.skips ?? undone.index
     const under =
       findUnratifiedBefore(state, path, below) ?? findTemporaryBefore(state, path, below)
     return under === undefined ? write : { ...write, restsOn: under.changeId }
@@ -197,7 +198,8 @@ export function checkNotLapsed(
     if (top?.review === undefined || top.review.ratified !== undefined) continue
     const emergency = findLapsedUnder(state, op.path, top) ?? top
     if (isUnderReview(emergency) && (mustEnd || emergency.review.overdue === undefined)) continue
-    const [path, by] = [op.path, emergency.changeId]
+    const path = op.path
+    const by = emergency.changeId
     const message = blockedText.restoresUnratified({ id: by, path })
     return refusal('ROLLBACK_CONFLICT', message, { paths: [{ path, by }] })
   }

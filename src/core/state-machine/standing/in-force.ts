@@ -127,7 +127,8 @@ export function checkStillApproved(
   governance: Governed = state.governance,
 ): Refusal | null {
   const stillCounts = ({ person, keyId }: CountedApproval): boolean => {
-    const [known, document] = [approverKey(state, keyId), governance.key(keyId)]
+    const known = approverKey(state, keyId)
+    const document = governance.key(keyId)
     const key = known && document && { ...known, key: document }
     const isEntitled = whyNotEntitled({ person: governance.person(person), key }) === null
     return isEntitled && key !== undefined && isKeyAdmitted(key.key, rules)

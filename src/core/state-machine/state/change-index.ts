@@ -230,7 +230,8 @@ export class IncidentIndex {
       this.note({ changeId: changeOfRowId(id), index: indexOfRowId(id) }, after !== undefined)
     })
     changes.listen((changeId, before, after) => {
-      const [was, is] = [rolledBackAt(before), rolledBackAt(after)]
+      const was = rolledBackAt(before)
+      const is = rolledBackAt(after)
       if (was === is) return
       if (was !== undefined) this.note({ changeId, index: was }, false)
       if (is !== undefined) this.note({ changeId, index: is }, true)

@@ -45,7 +45,8 @@ export function byChange(tag: string): KeyLayout<unknown> {
 
 /** Most subjects are changes, and are grouped with their change. */
 export function bySubject(): KeyLayout<unknown> {
-  const [changes, others] = [byChange('s'), byId('subject')]
+  const changes = byChange('s')
+  const others = byId('subject')
   const change = 'change/'
   return {
     prefixes: [...changes.prefixes, ...others.prefixes],

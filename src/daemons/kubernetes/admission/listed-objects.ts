@@ -54,8 +54,12 @@ function objectOf(json: unknown, place: string): KubernetesObject {
   throw badInput(`${place} has no apiVersion and kind.`, next)
 }
 
-const [quote, backslash] = [0x22, 0x5c]
-const [openList, closeList, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d]
+const quote = 0x22
+const backslash = 0x5c
+const openList = 0x5b
+const closeList = 0x5d
+const openObject = 0x7b
+const closeObject = 0x7d
 const placeholder = Buffer.from('0')
 
 /** Cuts the objects out of the lists of the outermost object, and leaves a placeholder for each. */

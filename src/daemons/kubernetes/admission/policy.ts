@@ -109,7 +109,8 @@ export function readPolicy(value: Json): ReadPolicy {
 
 /** The schema speaks of types and lengths, which does not tell an author what to write. */
 function withForm(fault: SchemaFault): string {
-  const [place, { why }] = [fault.place || 'it', fault]
+  const place = fault.place || 'it'
+  const { why } = fault
   const key = fault.barePlace.replaceAll(/\[[^\]]*\]/g, '[]') || 'it'
   if (!Object.hasOwn(forms, key)) return `${place} ${why}`
   const form = forms[key as keyof typeof forms]

@@ -67,7 +67,8 @@ export function readReview(
 ): AdmissionReview {
   const { apiVersion, kind: type, request: given } = membersOf(pick(body, headSelection))
   const request = membersOf(given)
-  const [uid, namespace] = [textOf(request['uid']), textOf(request['namespace'])]
+  const uid = textOf(request['uid'])
+  const namespace = textOf(request['namespace'])
   const isReview = apiVersion === head.apiVersion && type === head.kind && uid !== ''
   if (!isReview || uid.length > nameLengthMax || namespace.length > nameLengthMax) {
     throw new CountersignError(

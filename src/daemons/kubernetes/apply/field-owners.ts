@@ -34,7 +34,8 @@ export function entriesOf(live: LiveObject): readonly LiveObject[] {
 }
 
 export function ownerOf(entry: LiveObject): Owner {
-  const [manager, fields] = [textOf(entry['manager']), membersOf(entry['fieldsV1'])]
+  const manager = textOf(entry['manager'])
+  const fields = membersOf(entry['fieldsV1'])
   const isEngine = at(fields, 'f:metadata', 'f:annotations', `f:${targetAnnotation}`) !== undefined
   const installs = entry['subresource'] === undefined && (isEngine || installers.has(manager))
   const other = manager.startsWith('kubectl') ? 'person' : 'controller'

@@ -39,7 +39,8 @@ export function liveDifference(
 }
 
 export function admissionDifference(wanted: LiveObject, live: unknown): string | null {
-  const [kind, podSpecs] = [kindOf(wanted), podSpecsOf(wanted)]
+  const kind = kindOf(wanted)
+  const podSpecs = podSpecsOf(wanted)
   if (kind === 'ConfigMap') return dataDifference(wanted, live)
   return workloadDifference({ kind, podSpecs, object: wanted }, { kind, podSpecs, object: live })
 }
@@ -65,7 +66,8 @@ function withoutAdditions(
   }
   if (!isObject(live)) return live
   const members = Object.entries(live).flatMap(([name, value]) => {
-    const [stated, inner] = [own(wanted, name), ownersOfMember(owners, name)]
+    const stated = own(wanted, name)
+    const inner = ownersOfMember(owners, name)
     const isAdded = inner.every(
       ({ role }) => role === 'controller' && openToControllers.test(parent),
     )

@@ -32,14 +32,18 @@ export function readWords(texts: readonly string[]): ReadWord[] {
     .map((text) => text.slice(0, textLengthMax) + (/^-[\w.-]+$/.test(text) ? ' ' : ' \n;\n'))
     .join('')
     .slice(0, textLengthMax)
-  let [setting, label, position, isFirst] = ['', '', 0, true]
+  let setting = ''
+  let label = ''
+  let position = 0
+  let isFirst = true
   for (const { 0: text, index } of whole.matchAll(token)) {
     if (words.size === wordsMax) break
     if (/^[\n;{}#]/.test(text)) {
       isFirst = true
       // The items of a list may follow their name on lines of their own.
       if (/^[;{}]/.test(text)) setting = ''
-      ;[label, position] = [setting, 0]
+      label = setting
+      position = 0
       continue
     }
     const rest = whole.slice(index + text.length, index + text.length + 40)

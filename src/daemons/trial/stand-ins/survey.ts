@@ -105,10 +105,8 @@ async function locate(
 }
 
 async function matchesOf(pattern: string, host: HostFiles): Promise<string[]> {
-  const [start, end] = [
-    pattern.slice(0, pattern.indexOf('*')),
-    pattern.slice(pattern.lastIndexOf('*') + 1),
-  ]
+  const start = pattern.slice(0, pattern.indexOf('*'))
+  const end = pattern.slice(pattern.lastIndexOf('*') + 1)
   return (await host.list(path.dirname(pattern))).filter(
     (file) => file.startsWith(start) && file.endsWith(end),
   )

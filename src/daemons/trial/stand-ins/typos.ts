@@ -13,7 +13,8 @@ export function isTypoOf(name: string, known: string): boolean {
   if (name === known || Math.abs(name.length - known.length) > 1) return false
   let at = 0
   while (name[at] === known[at]) at += 1
-  const [one, other] = [name.slice(at), known.slice(at)]
+  const one = name.slice(at)
+  const other = known.slice(at)
   if (/^\d/.test(one) || /^\d/.test(other)) return false
   const swapped = one.charAt(1) + one.charAt(0) + one.slice(2)
   return [one.slice(1), swapped].includes(other) || [one, one.slice(1)].includes(other.slice(1))

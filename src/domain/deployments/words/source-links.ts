@@ -13,7 +13,8 @@ export function sourceFacts(
   is: DeploymentSource = {},
 ): readonly SourceFact[] {
   const facts = (['repository', 'commit'] as const).flatMap((name): SourceFact[] => {
-    const [before, after] = [was[name], is[name]]
+    const before = was[name]
+    const after = is[name]
     if (before === undefined && after === undefined) return []
     const shown = before === undefined || before === after ? [after] : [before, after]
     return [{ name, text: shown.map(wordOf).join(' -> ') }]

@@ -33,7 +33,8 @@ export function flagWordsOf(edit: FlagEdit): FlagWords | undefined {
   const { path, before, after } = edit
   const key = publicFlagAt(path)
   if (key !== undefined && (before === true) !== (after === true)) return publicWords(key, edit)
-  const [was, is] = [readRuled(path, before), readRuled(path, after)]
+  const was = readRuled(path, before)
+  const is = readRuled(path, after)
   if ((was ?? is) === undefined || isSame(before, after)) return undefined
   if ((hasVariants(before) && !was) || (hasVariants(after) && !is)) return undefined
   const isList = [was, is].some((side) => side !== undefined && side.flag === undefined)
@@ -130,7 +131,8 @@ function compareVariants(before: Targeted, after: Targeted, spell: Speller): rea
     .filter((name) => !isSame(old?.get(name), now?.get(name)))
     .sort(compareCodeUnits)
   const ofVariants = spell.few(names, (name) => {
-    const [was, is] = [old?.get(name), now?.get(name)]
+    const was = old?.get(name)
+    const is = now?.get(name)
     const variant = `variant ${spell.name(name)}`
     if (was === undefined) return `has the new ${variant}, which is ${spell.value(is ?? null)}`
     if (is === undefined) return `no longer has the ${variant}, which was ${spell.value(was)}`

@@ -54,7 +54,8 @@ export function listedStepsOf({ path, variant, percents }: FlagSteps): ListedFla
 
 /** Returns a few words that tell one step or kill switch from the others of its flag. They are not complete. */
 export function stepText(path: string, value: Json): string | undefined {
-  const [step, spell] = [stepOf(path, value), new Speller()]
+  const step = stepOf(path, value)
+  const spell = new Speller()
   return step === undefined ? forAllText(path, value, spell) : sharesText(step, [step], spell)
 }
 

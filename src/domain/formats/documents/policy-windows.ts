@@ -17,7 +17,8 @@ export function windowAsSigned(window: Json): readonly Json[] {
   const { zone, ...rest } = window
   const { days: named, from, to } = rest
   const offset = isObject(zone) ? null : offsetOfZone(zone)
-  const [begin, end] = [timeOfDay(from), timeOfDay(to)]
+  const begin = timeOfDay(from)
+  const end = timeOfDay(to)
   const times = {
     ...(begin !== null && { from: durationText(begin) }),
     ...(end !== null && { to: durationText(end) }),
@@ -48,7 +49,8 @@ function timeOfDay(value: Json | undefined): number | null {
   if (typeof value !== 'string') return null
   const clock = /^(\d\d?):(\d\d)$/.exec(value.trim())
   if (clock === null) return parseDuration(value)
-  const [hours, minutes] = [Number(clock[1]), Number(clock[2])]
+  const hours = Number(clock[1])
+  const minutes = Number(clock[2])
   if (minutes < 60 && hours * 60 + minutes <= 24 * 60) return (hours * 60 + minutes) * 60_000
   throw badInput(
     `${value} is not a valid time of day for a window.`,

@@ -44,7 +44,8 @@ export async function readChartDefaults(
     ...(hasSubcharts ? ['The schemas and defaults of its subcharts are not included.'] : []),
   ]
   // Helm 4 drops a default that is null, and Helm 3 keeps it. The schema shows which one the chart was written for.
-  const [kept, dropped] = [signable(values, true), signable(values, false)]
+  const kept = signable(values, true)
+  const dropped = signable(values, false)
   const all = countFaults(schema, dropped) < countFaults(schema, kept) ? dropped : kept
   const fewer =
     'To fit a change, only the defaults of required names are kept. A null for another name is checked as null.'

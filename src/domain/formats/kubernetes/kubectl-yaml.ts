@@ -29,7 +29,10 @@ export function readManifestDocuments(text: string): readonly ManifestDocument[]
 function jsonDocuments(text: string): ManifestDocument[] | null {
   if (!/^\s*\{/.test(text)) return null
   const documents: ManifestDocument[] = []
-  let [depth, start, line, isInText] = [0, 0, 1, false]
+  let depth = 0
+  let start = 0
+  let line = 1
+  let isInText = false
   let firstLine = 1
   for (let at = 0; at < text.length; at += 1) {
     const character = text.charAt(at)

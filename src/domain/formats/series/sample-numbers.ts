@@ -82,7 +82,8 @@ function decimalOf(
   usual: '.' | ',' | undefined,
 ): '.' | ',' {
   let open: { readonly sign: '.' | ','; readonly row: number } | undefined
-  let [hasPlain, endsWithZero] = [false, false]
+  let hasPlain = false
+  let endsWithZero = false
   for (const [row, each] of written.entries()) {
     if (each === undefined) continue
     const { digits } = each
@@ -163,7 +164,8 @@ const families: readonly Readonly<Record<string, number>>[] = [
 
 function factorOf(unit: string, targetUnit: string): number | undefined {
   for (const family of families) {
-    const [size, its] = [family[unit.replace('μ', 'µ')], family[targetUnit.replace('μ', 'µ')]]
+    const size = family[unit.replace('μ', 'µ')]
+    const its = family[targetUnit.replace('μ', 'µ')]
     if (size !== undefined && its !== undefined) return size / its
   }
   return undefined

@@ -250,7 +250,8 @@ function orderByMidnight(parts: readonly DateParts[]): Order | undefined {
       .reduce((most, at, row) => Math.max(most, Math.abs(at - (times[row] ?? at))), 0)
   }
   if (parts.some(({ clock }) => clock === undefined)) return undefined
-  const [byDay, byMonth] = [longest('day first'), longest('month first')]
+  const byDay = longest('day first')
+  const byMonth = longest('month first')
   if (byDay < day / 2 && byMonth > 20 * day) return 'day first'
   return byMonth < day / 2 && byDay > 20 * day ? 'month first' : undefined
 }

@@ -90,7 +90,8 @@ function restoreMapping(
   for (const name of hasSections || format === 'yaml'
     ? restoreOrder(written, active, format)
     : written.keys()) {
-    const [value = null, before = null] = [written.get(name), active.get(name)]
+    const value = written.get(name) ?? null
+    const before = active.get(name) ?? null
     const isBareName = spellingOf(format === 'yaml' ? written : active, name)?.isBareName
     let quote = spellingOf(format === 'ini' ? written : active, name)?.quote
     // INI has no escapes, so a string that has quotes of its own is printed with them.

@@ -142,7 +142,8 @@ function endOfLine(text: string, from: number): number {
 function readProperties(given: string): ReadLines {
   // Java keeps trailing blanks in a value. They are invisible, so they are dropped.
   const text = given.replace(/(?<![\\ \t])[ \t]+$/gm, '')
-  const [lines, givenLines] = [text.split('\n'), given.split('\n')]
+  const lines = text.split('\n')
+  const givenLines = given.split('\n')
   const settings: LineSetting[] = []
   const odd: OddLine[] = []
   const warnings: OddLine[] = []
@@ -185,7 +186,8 @@ function readProperties(given: string): ReadLines {
 
 /** Translates rising offsets in `trimmed`, which is `given` without the blanks at the ends of its lines. */
 function offsetsIn(given: string, trimmed: string): (offset: number) => number {
-  let [inGiven, inTrimmed] = [0, 0]
+  let inGiven = 0
+  let inTrimmed = 0
   return (offset) => {
     for (; inTrimmed < offset && inGiven < given.length; inGiven++) {
       if (given[inGiven] === trimmed[inTrimmed]) inTrimmed++
@@ -225,7 +227,8 @@ function checkingSpaces(read: (text: string) => ReadLines): (text: string) => Re
     const found = read(fileText)
     if (specialSpaceIn(fileText) === undefined) return found
     const lines = fileText.split('\n')
-    const [odd, warnings] = [[...found.odd], [...found.warnings]]
+    const odd = [...found.odd]
+    const warnings = [...found.warnings]
     for (const { name, text, line, isQuoted } of found.settings) {
       // One that is written as an escape is meant.
       if (specialSpaceIn(lines[line - 1] ?? '') === undefined) continue

@@ -75,7 +75,8 @@ export function findApprovalGaps(input: GapInput): readonly ApprovalGap[] {
       .policy(effective.policy)
       ?.rules.find(({ id }) => id === effective.rule.id)
     const was = old && { policy: effective.policy, rule: old }
-    const [now, then] = [before.of(old ?? effective.rule), after.of(effective.rule)]
+    const now = before.of(old ?? effective.rule)
+    const then = after.of(effective.rule)
     return [
       blockedFor(effective, was, { now, then, steps, input }) ??
         tightFor(effective, was, { now, then }),

@@ -18,7 +18,8 @@ import {
 import { Globs } from '../globs.js'
 
 export function describeLostPowers(before: Governed, after: Governed): readonly Sentence[] {
-  const [could, can] = [ableMembers(before), ableMembers(after)]
+  const could = ableMembers(before)
+  const can = ableMembers(after)
   const isLost = ({ count, group }: Line): boolean => can(group) < count && count <= could(group)
   const leavers = (group: Id): readonly Id[] =>
     [...membersOf(before, group)].filter((id) => !membersOf(after, group).has(id))
@@ -50,7 +51,8 @@ export function describeNarrowedRollbacks(before: Governed, after: Governed): re
       .filter(({ name, document }) => (document === other.policy(name)) === isKept)
       .sort((a, b) => compareCodeUnits(a.name, b.name))
       .flatMap(({ document }) => document.rules.filter((rule) => linesOf(rule).length > 0))
-  const [kept, olds] = [grantsOf(after, before, true), grantsOf(before, after, false)]
+  const kept = grantsOf(after, before, true)
+  const olds = grantsOf(before, after, false)
   return grantsOf(after, before, false).flatMap((rule) => {
     const isLike = (other: Rule): boolean => ruleKindOf(other) === ruleKindOf(rule)
     const known = olds.filter((old) => isLike(old) && isSame(linesOf(old), linesOf(rule)))

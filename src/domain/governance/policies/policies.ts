@@ -42,7 +42,8 @@ export function describePolicies(
 ): ReadonlyMap<Id, readonly Sentence[]> {
   const rulesOf = (side: keyof Sides<unknown>): readonly EffectiveRule[] =>
     edits.flatMap((edit) => (edit[side]?.rules ?? []).map((rule) => ({ policy: edit.name, rule })))
-  const [olds, news] = [rulesOf('before'), rulesOf('after')]
+  const olds = rulesOf('before')
+  const news = rulesOf('after')
   const successors = pairRules(olds, news)
   const predecessors = new Map([...successors].map(([old, now]) => [now, old]))
   const rules = new RuleComparison(olds, news, context, globs)

@@ -58,7 +58,8 @@ export const reports: FieldWording<RuleReports> = (before, after) => {
     const text = 'reports of replicas no longer hold a stage or roll a change back'
     return [clause(text, 'monitoring')]
   }
-  const [old, now] = [before?.applied ?? appliedByDefault, after.applied ?? appliedByDefault]
+  const old = before?.applied ?? appliedByDefault
+  const now = after.applied ?? appliedByDefault
   const waits = `a stage waits until ${now} % of its replicas have applied the change`
   const relays = names(
     (groups) =>

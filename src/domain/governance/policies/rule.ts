@@ -281,7 +281,8 @@ function originFor(list: readonly RuleOrigin[], { from, stood }: RuleOrigin) {
 const origins: Field<'origins'> = (before = [], after = [], rules) => {
   const cases = new Map([...before, ...after].map((one) => [`${one.from} ${one.stood}`, one]))
   const changed = [...cases.values()].flatMap((one) => {
-    const [old, now] = [originFor(before, one), originFor(after, one)]
+    const old = originFor(before, one)
+    const now = originFor(after, one)
     return isSame(old?.need, now?.need) ? [] : [originClause(one, old, now, rules)]
   })
   const idle = (list: readonly RuleOrigin[]) => list.filter((one) => originFor(list, one) !== one)
@@ -336,7 +337,8 @@ const ticket: Field<'ticket'> = (before, after) => {
 }
 
 const paths: Field<'paths'> = (before = [], after = []) => {
-  const [lost, gained] = [listed(without(before, after)), listed(without(after, before))]
+  const lost = listed(without(before, after))
+  const gained = listed(without(after, before))
   if (gained === '') return lost === '' ? [] : [clause(`no longer applies to ${lost}`)]
   if (lost !== '') return [clause(`applies to ${gained} instead of ${lost}`)]
   return [clause(`${before.length === 0 ? '' : 'also '}applies to ${gained}`)]

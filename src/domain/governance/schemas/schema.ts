@@ -212,7 +212,8 @@ function bound(text: string, absent: number): Keyword {
       const isLooser = before !== undefined && before !== false
       return [withValues(about(place, `has another ${name}`, isLooser), before, after)]
     }
-    const [old, now] = [before as number | undefined, after as number | undefined]
+    const old = before as number | undefined
+    const now = after as number | undefined
     const said =
       now === undefined
         ? `no longer has to ${text.replace('#', String(old))}`
@@ -242,7 +243,8 @@ const choices: Keyword = (edit) => {
     const known = new Set((other as readonly Json[]).map((one) => canonicalText(one)))
     return (list as readonly Json[]).filter((one) => !known.has(canonicalText(one)))
   }
-  const [lost, gained] = [only(before, after), only(after, before)]
+  const lost = only(before, after)
+  const gained = only(after, before)
   return [
     ...(lost.length === 0
       ? []
@@ -254,7 +256,8 @@ const choices: Keyword = (edit) => {
 }
 
 const multipleOf: Keyword = ({ before, after, place }) => {
-  const [old, now] = [before as number | undefined, after as number | undefined]
+  const old = before as number | undefined
+  const now = after as number | undefined
   if (now === undefined)
     return [about(place, `no longer has to be a multiple of ${old ?? 0}`, true)]
   const isStricter = old === undefined || (Number.isSafeInteger(old) && now % old === 0)
@@ -299,17 +302,19 @@ const condition: Keyword = (edit) => {
 /** For `allOf`, `anyOf` and `oneOf`. Branches that both sides have are left out, and the rest are paired in order. */
 const branches: Keyword = (edit) => {
   const { name, place } = edit
-  const [before = [], after = []] = [edit.before, edit.after] as (readonly Json[] | undefined)[]
+  const { before = [], after = [] } = edit as Partial<Record<'before' | 'after', readonly Json[]>>
   // A reference may name a branch by its position, and oneOf counts a repeated branch twice.
   const isByPosition = name === 'oneOf' || place.hasReferences
   const only = (list: readonly Json[], other: readonly Json[]) => {
     const known = new Set(isByPosition ? [] : other.map((one) => canonicalText(one)))
     return [...list.entries()].filter(([, one]) => !known.has(canonicalText(one)))
   }
-  const [lost, gained] = [only(before, after), only(after, before)]
+  const lost = only(before, after)
+  const gained = only(after, before)
   const isNew = before.length === 0
   return Array.from({ length: Math.max(lost.length, gained.length) }).flatMap((_, i) => {
-    const [[from, old] = [], [to, now] = []] = [lost[i], gained[i]]
+    const [from, old] = lost[i] ?? []
+    const [to, now] = gained[i] ?? []
     const number = (to ?? from ?? 0) + 1
     if (now === undefined) {
       const isLooser = name !== 'anyOf' || after.length === 0
@@ -331,7 +336,8 @@ function members(
   return (edit) => {
     const mapOf = (side: Json | undefined) =>
       new Map(Object.entries<Json>((side ?? {}) as JsonObject))
-    const [old, now] = [mapOf(edit.before), mapOf(edit.after)]
+    const old = mapOf(edit.before)
+    const now = mapOf(edit.after)
     return [...old.keys(), ...without([...now.keys()], [...old.keys()])].flatMap((key) => {
       const sides = { before: old.get(key), after: now.get(key) }
       return isSame(sides.before, sides.after) ? [] : words(key, sides, edit)

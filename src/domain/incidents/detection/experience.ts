@@ -78,7 +78,8 @@ class KnownValues {
 
   nearestTo(value: number): number | undefined {
     const place = sortedIndex(value, this.#rising)
-    const [below, above] = [this.#rising[place - 1], this.#rising[place]]
+    const below = this.#rising[place - 1]
+    const above = this.#rising[place]
     if (below === undefined || above === undefined) return below ?? above
     return value - below < above - value ? below : above
   }
@@ -178,7 +179,8 @@ export class Rarity {
 
 /** Exponentiation by squaring, because the result of `**` may differ between builds of V8. */
 function power(base: number, exponent: number): number {
-  let [result, square] = [1, base]
+  let result = 1
+  let square = base
   for (let left = exponent; left > 0; left = left >> 1) {
     if (left % 2 === 1) result *= square
     square *= square

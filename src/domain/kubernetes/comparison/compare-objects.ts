@@ -42,7 +42,8 @@ function valuesAt(object: unknown, field: string): readonly unknown[] {
 
 /** Returns the first field in which a workload or a pod that somebody sends differs from the released one, or null. */
 export function workloadDifference(released: Workload, given: Workload): string | null {
-  const [ones, others] = [templatesOf(released), templatesOf(given)]
+  const ones = templatesOf(released)
+  const others = templatesOf(given)
   const inTemplates = firstOf(others.entries(), ([at, other]) => {
     const one = ones[at]
     if (one === undefined || (released.kind === given.kind && one.field !== other.field)) {
@@ -83,7 +84,8 @@ export function dataDifference(released: unknown, given: unknown): string | null
   // Nobody can undo this, so it would keep out the data of a rollback and of every later release.
   if (own(given, 'immutable') === true && own(released, 'immutable') !== true) return 'immutable'
   return firstOf(['data', 'binaryData'], (field) => {
-    const [one, other] = [membersOf(own(released, field)), membersOf(own(given, field))]
+    const one = membersOf(own(released, field))
+    const other = membersOf(own(given, field))
     // Base64 in a manifest may be broken into lines.
     const contentOf = (value: unknown): unknown =>
       field === 'data' ? (value ?? '') : textOf(value).replace(/[\r\n]/g, '')

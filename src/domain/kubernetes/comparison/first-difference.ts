@@ -46,7 +46,8 @@ interface Place {
 function differenceAt(released: unknown, given: unknown, place: Place): string | null {
   if (released === given || free.has(place.rule)) return null
   if (place.depth > depthMax) return ''
-  const [one, other] = [released ?? emptyLike(given), given ?? emptyLike(released)]
+  const one = released ?? emptyLike(given)
+  const other = given ?? emptyLike(released)
   if (Array.isArray(one) && Array.isArray(other)) {
     const isShortened = place.name === 'env' && other.length < one.length
     return inLists(isShortened ? withoutOverridden(one) : one, other, place)
@@ -80,7 +81,8 @@ function inObjects(
 function inLists(released: readonly unknown[], given: readonly unknown[], place: Place) {
   const inner = { ...place, depth: place.depth + 1 }
   for (let at = 0; at < Math.max(released.length, given.length); at++) {
-    const [one, other] = [released[at], given[at]]
+    const one = released[at]
+    const other = given[at]
     const isOdd = one === undefined || other === undefined || itemName(one) !== itemName(other)
     const found = isOdd ? '' : differenceAt(one, other, inner)
     if (found === null) continue

@@ -11,7 +11,8 @@ export function withRewrites(context: ReadContext, ops: readonly Op[], refusal: 
   if (refusal.code !== 'SPLITS_CHANGE') return refusal
   const { state } = context
   const needed = findStillNeeded(context, ops).flatMap(({ paths }) => paths)
-  const [before, after] = [readershipOf(state), readershipOf(state, ops)]
+  const before = readershipOf(state)
+  const after = readershipOf(state, ops)
   const rewrite =
     needed.length > 0
       ? [...new Set(needed)]

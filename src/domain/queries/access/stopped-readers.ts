@@ -46,7 +46,8 @@ export function findStoppedReaders(
   if (governance.readers.size === 0 || paths.every(isSystemPath)) return null
   const readership = readershipOf(context.state)
   const named = predates(governance, 'effects') ? paths : pathsShownBy(body, partsOf)
-  const [own, shown] = [onePerReaders(readership, paths), onePerReaders(readership, named)]
+  const own = onePerReaders(readership, paths)
+  const shown = onePerReaders(readership, named)
   if (own.every((a) => shown.every((b) => areAmong(readership.of(a), readership.of(b)))))
     return null
   return {
@@ -66,7 +67,8 @@ function stoppedBySplits(context: ReadContext, body: ProposeBody): StoppedReader
     .flatMap((id) => state.changes.get(id) ?? [])
     .filter(isOpen)
   const rewritten = new Set(awaited.flatMap(({ paths }) => paths))
-  const [before, after] = [readershipOf(state), readershipOf(state, body.ops)]
+  const before = readershipOf(state)
+  const after = readershipOf(state, body.ops)
   const unrestricted = new Readership([], [])
   const splitNow = findSplits(context, unrestricted, before)
   const stoppedNow = servicesStopped(context, { ops: [] }, before, splitNow)

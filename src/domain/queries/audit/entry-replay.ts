@@ -255,7 +255,8 @@ function otherLeaf(
   if (made === undefined || isSameBytes(bytes, made.bytes)) return null
   const replayed = fieldsOf(made.bytes)
   const name = order.find((each) => text(fields[each]) !== text(replayed[each])) ?? 'v'
-  const [stands, comes] = [fields[name] as Json, replayed[name] as Json]
+  const stands = fields[name] as Json
+  const comes = replayed[name] as Json
   const why = `${words[name] ?? name} is ${short(stands)}, but the replay gives ${short(comes)}`
   return { index, why, stands, judged: comes }
 }

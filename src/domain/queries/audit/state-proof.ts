@@ -142,7 +142,8 @@ function mapProofIn(value: Json | undefined): MapProof | null {
   if (!read.every((level) => level !== null)) return null
   if (found === undefined) return { levels: read }
   const { keyHash, recordHash } = fieldsIn(found) ?? {}
-  const [kh, rh] = [bytesIn(keyHash), bytesIn(recordHash)]
+  const kh = bytesIn(keyHash)
+  const rh = bytesIn(recordHash)
   return kh === null || rh === null
     ? null
     : { levels: read, found: { keyHash: kh, recordHash: rh } }

@@ -71,7 +71,8 @@ export function searchChanges(context: ReadContext, query: ChangeSearch): FoundC
   // The difference of one large change is as much work as a call may do.
   const rowsAtMost = query.differenceOf !== undefined && filter.words.length > 0 ? 1 : rowsMax
   const changeIds: Hex16[] = []
-  let [searched, rowsMissed] = [0, 0]
+  let searched = 0
+  let rowsMissed = 0
   let next = behind ?? null
   for (const [place, line] of changeList.inOrder(listFor(query), behind)) {
     if (searched >= linesMax || rowsMissed + changeIds.length >= rowsAtMost)

@@ -40,7 +40,8 @@ export function comparableText(content: EntryContent | undefined): string | unde
 function* compareFolders(folders: Folders, sides: Sides): Steps<Compared | undefined> {
   const { from, to } = sides
   if ((yield* folders.visible(from)).length === 0) return undefined
-  const [source, target] = [yield* folders.unfiltered(from), yield* folders.unfiltered(to)]
+  const source = yield* folders.unfiltered(from)
+  const target = yield* folders.unfiltered(to)
   const bySource = comparisons.get(target) ?? new WeakMap<FleetFolder, () => Steps<Compared>>()
   const compare =
     bySource.get(source) ??

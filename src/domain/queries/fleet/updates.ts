@@ -41,7 +41,8 @@ export function* countUpdates(
   const listed: UpdateProgress[] = []
   for (const { first, writes, lacking } of updates.slice(0, itemsMax)) {
     const paths = [...new Set([...writes].flatMap((written) => written.paths))]
-    let [readers, running] = [0, 0]
+    let readers = 0
+    let running = 0
     yield* eachInSteps(alike.values(), (replicas) => {
       const [one] = replicas
       if (!one?.unit.reads.some((read) => paths.some((path) => covers(read, path)))) return

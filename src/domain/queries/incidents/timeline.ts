@@ -153,7 +153,8 @@ export function* timelineOf(current: Current, query: TimelineQuery): Steps<Timel
 
 /** Returns an index such that exactly the activations below it took place by `time`. */
 function* firstIndexAfter(current: Current, time: Ms): Steps<Revision> {
-  let [low, high] = [0, current().state.stored.appliedIndex + 1]
+  let low = 0
+  let high = current().state.stored.appliedIndex + 1
   // Most periods end now, so the first probe is the latest activation.
   for (let probe = high; low < high; probe = Math.ceil((low + high) / 2)) {
     const { activations } = current().state
@@ -178,7 +179,8 @@ function* collect(
   newestFirst: Iterable<Examined>,
 ): Steps<{ readonly events: readonly TimelineEvent[]; readonly stoppedAt: Revision }> {
   const events: TimelineEvent[] = []
-  let [examined, last] = [0, 0]
+  let examined = 0
+  let last = 0
   for (const one of newestFirst) {
     if (one.at < from) break
     const isFull = events.length > limit || examined++ >= examinedMax

@@ -283,7 +283,8 @@ function rightsAfter({ governance }: State, ops: readonly Op[]): ReaderRights | 
   const decoded = decodeDocuments(ops, governance.featureLevel)
   if (decoded.kind === 'refused') return undefined
   const governed = overlay(governance, decoded.documents)
-  const [readers, services] = [new Map(governance.readers), new Map(governance.services)]
+  const readers = new Map(governance.readers)
+  const services = new Map(governance.services)
   for (const { kind, name, value } of decoded.documents) {
     if (kind === 'readers') write(readers, name, value)
     if (kind === 'service') write(services, name, value)

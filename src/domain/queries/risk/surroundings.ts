@@ -92,7 +92,8 @@ export function* surroundingsOf(
 function* takeServices(state: State, values: Values, paths: readonly Path[]): Steps<void> {
   const services = new Set(paths.flatMap((path) => /^(\/[^/]+){2}\//.exec(path)?.[0] ?? []))
   const environments = [...first(environmentsMax, environmentsOf(state))]
-  const [share, room] = [Math.floor(inServicesMax / services.size), weightMax / 4 / services.size]
+  const share = Math.floor(inServicesMax / services.size)
+  const room = weightMax / 4 / services.size
   for (const service of services) {
     const own = [...first(share, state.writeIndex.paths(service))]
     yield* values.take(own, room)

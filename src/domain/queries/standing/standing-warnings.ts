@@ -137,7 +137,8 @@ function* warnOfHindrances({ state, reader }: ReadContext, change: ChangeRow): I
       )
     })
     if (isFrozen && people.length > 0) frozen.push(`${name} (for ${names(people)})`)
-    const [had, has] = [readableChoices(document, governance), readableChoices(document, after)]
+    const had = readableChoices(document, governance)
+    const has = readableChoices(document, after)
     const losers = people.filter((id) => had(id).some((at) => !has(id).includes(at)))
     if (losers.length > 0) hidden.push(`${name} (for ${names(losers)})`)
   }

@@ -100,7 +100,8 @@ export function predictOutlook(
   before: GovernanceSnapshot,
   after: GovernanceSnapshot,
 ): Outlook {
-  const [now, then] = [buildScene(around, before), buildScene(around, after)]
+  const now = buildScene(around, before)
+  const then = buildScene(around, after)
   const notEvaluated = Object.entries(ruleFieldsInWhatIf).flatMap(([field, how]) =>
     typeof how === 'function' && how({ around, now, then }) ? (field as keyof Rule) : [],
   )
@@ -144,7 +145,8 @@ function reevaluated(
 function findObstacles(scene: Scene, around: WhatIfCircumstances): readonly Refusal[] {
   const { context, row } = scene
   const { state, reader } = context
-  const [body, binding] = [reader.body(row), reader.binding(row)]
+  const body = reader.body(row)
+  const binding = reader.binding(row)
   // The other rules bind its standing approval, which is a past change of its own.
   if (row.isChoice)
     return [checkAuthor(context, body, binding), timingObstacle(context, row)].flatMap(

@@ -160,8 +160,10 @@ interface Compared extends Pick<ShownFile, 'syntax' | 'lines' | 'writes'> {
 }
 
 function compareFile(parts: Parts, syntax = preferredSyntax(parts)): Compared | undefined {
-  const [was, is] = [collectSide(parts, 'before', syntax), collectSide(parts, 'after', syntax)]
-  const [before, after] = [writeSide(was, syntax), writeSide(is, syntax)]
+  const was = collectSide(parts, 'before', syntax)
+  const is = collectSide(parts, 'after', syntax)
+  const before = writeSide(was, syntax)
+  const after = writeSide(is, syntax)
   if (before === undefined || after === undefined)
     return syntax === 'yaml' ? undefined : compareFile(parts, 'yaml')
   const { lines } = markLines(before, after)

@@ -84,11 +84,15 @@ function locate(
   syntax: FileSyntax,
   parts: ReadonlyMap<string, Path>,
 ): WrittenLine {
-  let [path, depth] = [prefix.slice(0, -1), 0]
+  let path = prefix.slice(0, -1)
+  let depth = 0
   while (!slots.has(path) && depth < place.length) path = pathOfName(path, String(place[depth++]))
   const part =
     parts.size === 0 ? undefined : parts.get(JSON.stringify([path, ...place.slice(depth)]))
-  if (part !== undefined) [path, depth] = [part, place.length]
+  if (part !== undefined) {
+    path = part
+    depth = place.length
+  }
   const slot = slots.get(path)
   const shown =
     slot !== undefined && 'label' in slot ? text.replace(/true(?=,?$)/, () => slot.label) : text

@@ -131,11 +131,14 @@ function compare(walk: Walk, node: Node, place: DifferencePlace): boolean {
   if (texts && written) walk.texts.push({ ...place, ...written, ...texts })
   // Relations leave out what is not among a node's children in the tree, because it may be part of a secret.
   const inner = walk.tree.childrenOf(node).length > 0 ? walk : { ...walk, nodes: [] }
-  const [leaf, lists, records] = [both(sides, isScalar), both(sides, isList), both(sides, isRecord)]
+  const leaf = both(sides, isScalar)
+  const lists = both(sides, isList)
+  const records = both(sides, isRecord)
   if (leaf !== undefined) {
     // A spread would give each leaf a hidden class of its own in V8, which slows every rule.
     walk.leaves.push(Object.assign({}, place, leaf))
-    const [before, after] = [openQuery(leaf.before), openQuery(leaf.after)]
+    const before = openQuery(leaf.before)
+    const after = openQuery(leaf.after)
     if (before && after) compare(inner, { ...node, before, after }, place)
     return true
   }

@@ -108,7 +108,8 @@ export function openTexts(
   if (old === undefined && now === undefined) return undefined
   if (isSecretLine(key, before, old) || isSecretLine(key, after, now)) return undefined
   const format = { before: old?.format, after: now?.format }
-  const [from, to] = [contentsOf(before, old, now), contentsOf(after, now, old)]
+  const from = contentsOf(before, old, now)
+  const to = contentsOf(after, now, old)
   const isComparable =
     from === undefined ||
     to === undefined ||

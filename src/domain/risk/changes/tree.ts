@@ -136,11 +136,13 @@ function listed(value: Json | undefined, other: Json | undefined): Json | undefi
 }
 
 function inRecord(parent: Node, sides: DifferenceSides<JsonObject>): ComparedContent {
-  const [depth, path] = [parent.depth + 1, parent.path]
+  const depth = parent.depth + 1
+  const path = parent.path
   const children = Object.keys({ ...sides.before, ...sides.after }).map((whole) => {
     const key = whole.slice(0, keyLengthMax)
     const inside = parent.inside === '' ? key : `${parent.inside}.${key}`
-    const [before, after] = [memberOf(sides.before, whole), memberOf(sides.after, whole)]
+    const before = memberOf(sides.before, whole)
+    const after = memberOf(sides.after, whole)
     return { parent, depth, path, inside, key, isItem: false, before, after }
   })
   return { children, ...sides }

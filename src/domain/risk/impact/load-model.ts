@@ -176,7 +176,8 @@ function respond(station: Station): number {
       : responseOf({ arrivals, servers: capacity.servers, workMs: capacity.workMs })
   const response =
     own && sum([own, ...calls.map(({ outcome, count }) => times(outcome.delay, count))])
-  const [old, now] = [station.response?.mean ?? Infinity, response?.mean ?? Infinity]
+  const old = station.response?.mean ?? Infinity
+  const now = response?.mean ?? Infinity
   const change = old === now ? 0 : Math.abs(now - old) / Math.max(now, old)
   // Keep the same object if the response has converged, so that callers can skip their recomputation.
   if (!(change < precision / 100)) station.response = response

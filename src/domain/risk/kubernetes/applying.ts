@@ -117,7 +117,8 @@ function repeated(
   items: readonly unknown[],
   keyOf: (item: ReleaseMembers) => string,
 ): readonly string[] {
-  const [seen, twice] = [new Set<string>(), new Set<string>()]
+  const seen = new Set<string>()
+  const twice = new Set<string>()
   for (const key of items.filter(isObject).map(keyOf)) (seen.has(key) ? twice : seen).add(key)
   return [...twice]
 }

@@ -29,7 +29,8 @@ export function findApplyFaults(edit: RiskEdit): readonly Finding[] {
 
 function checkEdit({ path, before, after }: RiskEdit, budget: GrantBudget): readonly Finding[] {
   if (releaseTargetAt(path) === null) return []
-  const [old, release] = [releaseAt(path, before), releaseAt(path, after)]
+  const old = releaseAt(path, before)
+  const release = releaseAt(path, after)
   if (after !== undefined && release === undefined) {
     const message = 'the value is not a release, so nothing will apply it'
     const advice = 'Propose a release with `countersign gate --manifest`.'

@@ -39,8 +39,10 @@ export function* checkKept(
   old: ReleaseMembers,
   object: ReleaseMembers,
 ): Generator<PlacedPod> {
-  const [was, is] = [membersOf(old['spec']), membersOf(object['spec'])]
-  const [from, to] = [was['replicas'], is['replicas']]
+  const was = membersOf(old['spec'])
+  const is = membersOf(object['spec'])
+  const from = was['replicas']
+  const to = is['replicas']
   if (typeof from === 'number' && typeof to === 'number' && from > 0 && to * 2 < from) {
     yield {
       ruleId: 'release.replicas',

@@ -75,10 +75,8 @@ function* checkRights(
   container: ReleasePart,
   grave: Severity,
 ): Generator<PlacedPod> {
-  const [was, is] = [
-    membersOf(old['securityContext']),
-    membersOf(container.members['securityContext']),
-  ]
+  const was = membersOf(old['securityContext'])
+  const is = membersOf(container.members['securityContext'])
   const at = `${container.at}.securityContext`
   if (is['privileged'] === true && was['privileged'] !== true) {
     yield privilege(`${at}.privileged`, `${nameOf(container)} gets every right on its node`, grave)
@@ -134,7 +132,8 @@ const commandPlaces = [
 function* checkCommand(old: ReleaseMembers, container: ReleasePart): Generator<PlacedPod> {
   const { at, members } = container
   for (const place of ['command', ...commandPlaces]) {
-    const [was, is] = [valueAt(old, place), valueAt(members, place)]
+    const was = valueAt(old, place)
+    const is = valueAt(members, place)
     if (isSame(was, is) || (is == null && place !== 'command')) continue
     const isTuned = place === 'command' && differsInOptions(was, is)
     yield isTuned

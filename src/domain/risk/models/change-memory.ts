@@ -80,7 +80,9 @@ export class ChangeMemory {
     const authors = new Set([author])
     const authorsMax = this.#authors.size + (own === undefined ? 1 : 0)
     const daysSince = (then: number): number => Math.max(0, at - then) / dayMs
-    let [idleDays, revisions, known] = [0, files.length, 0]
+    let idleDays = 0
+    let revisions = files.length
+    let known = 0
     for (const { path } of files) {
       const past = this.#files.get(path)
       // A new file has an age of zero, as in the training data.

@@ -98,7 +98,8 @@ function diffOf({ edits }: ConfigurationChange): Diff {
 }
 
 function touchedFile({ path, before, after }: RiskEdit): TouchedFile {
-  const [old, next] = [leavesOf(before), leavesOf(after)]
+  const old = leavesOf(before)
+  const next = leavesOf(after)
   const { service, folder } = placeOf(path)
   return {
     path,

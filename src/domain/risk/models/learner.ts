@@ -105,8 +105,11 @@ export function calibrate(
 ): Calibration {
   let { slope, offset } = uncalibrated
   for (let round = 0; round < roundsMax; round += 1) {
-    let [slopeGradient, offsetGradient] = [slopePull * (slope - 1), offsetPull * offset]
-    let [slopeTwice, mixed, offsetTwice] = [slopePull, 0, offsetPull]
+    let slopeGradient = slopePull * (slope - 1)
+    let offsetGradient = offsetPull * offset
+    let slopeTwice = slopePull
+    let mixed = 0
+    let offsetTwice = offsetPull
     for (const { logOdds, bad } of scored) {
       const chance = sigmoid(slope * logOdds + offset)
       const error = chance - (bad ? 1 : 0)

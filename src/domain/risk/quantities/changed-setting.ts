@@ -35,7 +35,8 @@ export function changedSetting(leaf: ChangedLeaf): ChangedSetting | undefined {
   const name = tellingName(names)
   if (isSecretGroup(names.at(-2) ?? '')) return undefined
   const words = name.split(' ')
-  const [from, to] = [readQuantity(before ?? '', words), readQuantity(after, words)]
+  const from = readQuantity(before ?? '', words)
+  const to = readQuantity(after, words)
   return { leaf, before, after, name, names, context: names.join(' '), from, to }
 }
 

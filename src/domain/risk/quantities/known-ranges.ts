@@ -85,7 +85,8 @@ function inPercent(
   from: Quantity,
   to: Quantity,
 ): readonly [number, number] | undefined {
-  const [a, b] = [from.number, to.number]
+  const a = from.number
+  const b = to.number
   if (to.amounts.share !== undefined) return [a, b]
   if (to.unit !== '' || b > 100) return undefined
   const isFraction =

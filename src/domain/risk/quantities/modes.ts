@@ -70,7 +70,8 @@ const compiled = modes.map(({ from = '.+', to, ...rest }) => ({
 export function checkMode(setting: ChangedSetting): RiskWording | undefined {
   const { names, name, before, after } = setting
   if (before === undefined || Math.max(before.length, after.length) > 40) return undefined
-  const [old, now] = [phraseOf(before), phraseOf(after)]
+  const old = phraseOf(before)
+  const now = phraseOf(after)
   if (old === now && before !== '-1') return undefined
   // The name of a logger says nothing, so the enclosing name counts for levels.
   const near = /^(debug|trace)$/.test(now) ? names.slice(-3).join(' ') : name

@@ -46,7 +46,8 @@ export function inSameUnit(
   other: Quantity,
 ): readonly [one: number, other: number, dimension: Dimension] | undefined {
   for (const dimension of dimensions) {
-    const [a, b] = [one.amounts[dimension], other.amounts[dimension]]
+    const a = one.amounts[dimension]
+    const b = other.amounts[dimension]
     if (a !== undefined && b !== undefined) return [a, b, dimension]
   }
   return undefined

@@ -12,7 +12,8 @@ const scheduleName = anyOf('cron\\w* | schedules?')
 
 export function checkSchedule(setting: ChangedSetting): RiskWording | undefined {
   const { name, before = '', after } = setting
-  const [old, now] = [readSchedule(before), readSchedule(after)]
+  const old = readSchedule(before)
+  const now = readSchedule(after)
   const said = (ruleId: string, what: string, isGrave = true): RiskWording =>
     change(setting, {
       ruleId,

@@ -91,7 +91,8 @@ export function isKnownSwitch(name: string): boolean {
 
 export function checkSwitch(setting: ChangedSetting): RiskWording | undefined {
   const { leaf, name, context, before, after } = setting
-  const [was, is] = [readSwitch(before), readSwitch(after)]
+  const was = readSwitch(before)
+  const is = readSwitch(after)
   if (is === undefined || was === is || leaf.within !== 'kept' || leaf.isItem) return undefined
   // A number is a switch only if both values can be one. Any other old word was a way of being on.
   if (
@@ -101,7 +102,8 @@ export function checkSwitch(setting: ChangedSetting): RiskWording | undefined {
   if ((is && before !== undefined && was === undefined) || cosmetic.test(name)) return undefined
   const isOn = is !== negation.test(name)
   const effectIn = (switches: Switches) => switches.find(([pattern]) => pattern.test(name))?.[1]
-  const [safeguard, danger] = [effectIn(safeguards), effectIn(dangers)]
+  const safeguard = effectIn(safeguards)
+  const danger = effectIn(dangers)
   // `prevent_destroy` and `purge_protection` name the danger that they guard against.
   const isGuard = danger === undefined || /prevent|protect|guard|confirm/.test(name)
   if (isGuard) {

@@ -22,7 +22,8 @@ export function checkVersion(setting: ChangedSetting): RiskWording | undefined {
   if (before === undefined || Math.max(before.length, after.length) > 300) return undefined
   // What follows the colon of a URL is a port.
   if (/^\w+:\/\/[^/]*$/.test(before)) return undefined
-  const [old, now] = [referenceOf(before), referenceOf(after)]
+  const old = referenceOf(before)
+  const now = referenceOf(after)
   const isNamed = versionName.test(name) || packages.test(names.at(-2) ?? '')
   if (!isNamed && !/^v?\d+\.\d+\.\d+([-+]|$)/.test(old.tag)) return undefined
   if (/(^| )(tls|ssl|api) /.test(name) && !/^v?\d+$/.test(after)) return undefined
@@ -87,7 +88,8 @@ function back(what: string, severity: Severity = 'medium'): RiskWording {
 }
 
 function checkDistance(before: string, after: string): RiskWording | undefined {
-  const [old, now] = [versionOf(before), versionOf(after)]
+  const old = versionOf(before)
+  const now = versionOf(after)
   if (old === null || now === null) return undefined
   const isDated = old.major >= 2000 && old.major < 2100
   // A build number has no major version, and another scheme of numbers cannot be compared.
@@ -96,7 +98,8 @@ function checkDistance(before: string, after: string): RiskWording | undefined {
     isDated === (now.major >= 2000 && now.major < 2100) &&
     before.includes('.') === after.includes('.')
   if (isComparable && now.compare(old) < 0) {
-    const [majors, minors] = [old.major - now.major, old.minor - now.minor]
+    const majors = old.major - now.major
+    const minors = old.minor - now.minor
     // Going back to the previous release is the usual answer to a bad one.
     const isFar = isDated
       ? majors * 12 + minors > 6

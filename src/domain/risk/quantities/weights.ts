@@ -29,7 +29,8 @@ export function checkWeights(
   const before = weightsIn(name, group.before)
   if (before.size < 2) return undefined
   const after = weightsIn(name, group.after)
-  const [was, is] = [sumOf(before), sumOf(after)]
+  const was = sumOf(before)
+  const is = sumOf(after)
   if (was <= 0 || after.size === 0) return undefined
   const said = (what: string, isGrave = true): RiskWording => ({
     ruleId: 'quantity.weights',
@@ -39,7 +40,8 @@ export function checkWeights(
   })
   if (is === 0) return said('all weights become zero, so nothing gets traffic')
   const [top, most] = [...after].reduce((a, b) => (b[1] > a[1] ? b : a))
-  const [had, has] = [(before.get(top) ?? 0) / was, most / is]
+  const had = (before.get(top) ?? 0) / was
+  const has = most / is
   const isRelease = before.size === 2 && [...before.keys()].some((key) => release.test(key))
   if (has >= 0.85 && has - had >= 0.25 && (before.has(top) || after.size > 1)) {
     const what = `${shownNames([top])} goes from ${rounded(had * 100)} % to ${rounded(has * 100)} % of the total`

@@ -65,7 +65,8 @@ function ruleOf(index: Occurrences, one: Occurrence, other: Occurrence): string 
  * source is read twice.
  */
 function takesOver({ tree }: Occurrences, one: Occurrence, other: Occurrence): boolean {
-  const [own, its] = [wordsAt(one.node, 3), wordsAt(other.node, 3)]
+  const own = wordsAt(one.node, 3)
+  const its = wordsAt(other.node, 3)
   if (one.node.before === undefined) return false
   if (isDestructive(own)) return covers(one, other) && !isDestructive(its)
   if (one.value === other.value || !one.isWhole || !other.isWhole || isAccessList(own)) return false

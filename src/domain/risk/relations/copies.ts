@@ -44,7 +44,8 @@ export function findBrokenCopies(index: Occurrences): readonly Break[] {
   const byOld = groupedBy(settings, ({ before }) => spellingOf(before))
   const edited = settings.filter((node) => isChanged(node) && !node.isItem).slice(0, changedMax)
   return edited.flatMap((node) => {
-    const [old, now] = [spellingOf(node.before), spellingOf(node.after)]
+    const old = spellingOf(node.before)
+    const now = spellingOf(node.after)
     const had = (text: string): readonly Node[] => {
       const nodes = byOld.get(text) ?? []
       // A longer text, or one such as `bob@db` or `key=1`, may hold credentials.
@@ -52,10 +53,8 @@ export function findBrokenCopies(index: Occurrences): readonly Break[] {
       return isFree ? [] : nodes.filter((other) => isInSameService(node, other))
     }
     if (old === now || now === '') return []
-    const [copies, [duplicate, ...more]] = [
-      had(old),
-      had(now).filter(({ key }) => key === node.key),
-    ]
+    const copies = had(old)
+    const [duplicate, ...more] = had(now).filter(({ key }) => key === node.key)
     return [
       ...copies.flatMap((other) =>
         isChanged(other) ? [] : leftBehind(index, node, other, copies),
@@ -89,7 +88,8 @@ const isOfLog = (node: Node): boolean => /\blog(s|ging)?\b/.test(wordsAt(node, 2
 
 function weightOf(index: Occurrences, node: Node, other: Node, copies: readonly Node[]): number {
   const { tree } = index
-  const [old, now] = [spellingOf(node.before), spellingOf(node.after)]
+  const old = spellingOf(node.before)
+  const now = spellingOf(node.after)
   const fieldPath = fieldPathOf(other)
   const isOffered = other.isItem
     ? siblingsOf(tree, other).some(({ after }) => spellingOf(after) === now)

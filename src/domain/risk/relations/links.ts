@@ -318,7 +318,8 @@ function hostOf(tree: Tree, { host, node }: Occurrence): string | undefined {
 
 /** Many programs use the same port, so two ports are linked only if they can be those of one host. */
 function weightOfPorts(tree: Tree, one: Occurrence, other: Occurrence): number {
-  const [host, otherHost] = [hostOf(tree, one), hostOf(tree, other)]
+  const host = hostOf(tree, one)
+  const otherHost = hostOf(tree, other)
   // A mapping's outer port is free to differ from its target.
   const [isOuter, isOtherOuter] = [one, other].map(({ node }) =>
     siblingsOf(tree, node).some(({ key }) => /^(target|container).?port$/i.test(key)),

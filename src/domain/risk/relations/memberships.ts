@@ -31,7 +31,8 @@ export function findBrokenMemberships(index: Occurrences): readonly Break[] {
   const budget = newPatternBudget()
   const setValues: SetValue[] = []
   for (const node of index.values) {
-    const [old, now] = [writtenAt(index, node, 'before'), writtenAt(index, node, 'after')]
+    const old = writtenAt(index, node, 'before')
+    const now = writtenAt(index, node, 'after')
     const before = readSet(old, budget)
     const after = old === now ? before : readSet(now, budget)
     if ((before ?? after) && setValues.push({ node, before, after }) === setValuesMax) break
@@ -102,11 +103,10 @@ function crossing(
     return undefined
   // The range of one platform says nothing about the version of another.
   if (kind === 'version' && areInSimilarEntries(index.tree, node, setValue.node)) return undefined
-  const [old, now] = [partsOf(index, node, 'before'), partsOf(index, node, 'after')]
-  const [was, is] = [
-    old.find((part) => setValue.before?.has(part)),
-    now.find((part) => setValue.after?.has(part)),
-  ]
+  const old = partsOf(index, node, 'before')
+  const now = partsOf(index, node, 'after')
+  const was = old.find((part) => setValue.before?.has(part))
+  const is = now.find((part) => setValue.after?.has(part))
   if ((was === undefined) === (is === undefined)) return undefined
   const isRefusal = refuses(index, setValue.node)
   if (is === undefined ? isRefusal : !isRefusal && kind !== 'address') return undefined

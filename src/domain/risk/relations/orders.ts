@@ -104,7 +104,8 @@ function known(index: Amounts, one: RelatedAmount): readonly Break[] {
 function bounds(index: Amounts, one: RelatedAmount): Break | undefined {
   const beside = index.boundsBeside(one).slice(0, passedMax)
   for (const other of beside.flatMap((node) => index.at(node) ?? [])) {
-    const [[own], [its]] = [one.names, other.names]
+    const [own] = one.names
+    const [its] = other.names
     if (areBounds(own, its) && breaks(atMost, one, other)) return broken(one, other, 'is above')
     if (areBounds(its, own) && breaks(reversed(atMost), one, other))
       return broken(one, other, 'is below')

@@ -29,7 +29,8 @@ export const fieldPathOf = ({ path, inside }: Node): string =>
  * `cache.ttl`. If one node contains the other, it returns the outer one twice.
  */
 export function divergingAncestors(one: Node, other: Node): readonly [Node, Node] {
-  let [a, b] = [one, other]
+  let a = one
+  let b = other
   while (a.parent !== b.parent) {
     if (a.depth > b.depth) a = a.parent ?? a
     else b = b.parent ?? b
@@ -90,7 +91,8 @@ function areAlike(tree: Tree, a: Node, b: Node): boolean {
 export function areSameSetting(tree: Tree, one: Node, other: Node): boolean {
   if (one.key !== other.key || one.depth !== other.depth) return false
   const [branch, otherBranch] = divergingAncestors(one, other)
-  let [a, b] = [one, other]
+  let a = one
+  let b = other
   for (; a !== branch && b !== otherBranch; a = a.parent ?? branch, b = b.parent ?? otherBranch) {
     if (a.key !== b.key) return false
   }

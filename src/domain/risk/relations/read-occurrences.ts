@@ -64,7 +64,8 @@ const imageKey = /(image|repo|repository|tag|version)(.?name)?$/i
 
 function inValue(node: Node): readonly Occurrence[] {
   const [above = '', key = above] = keysOf(node, 2)
-  const [old, now] = [termsOfValue(node, 'before'), termsOfValue(node, 'after')]
+  const old = termsOfValue(node, 'before')
+  const now = termsOfValue(node, 'after')
   if (old.length + now.length === 0) return []
   if (isProseKey(key) || imageKey.test(key) || above === 'image') return []
   const usage = usageOfValue(node, above, key)

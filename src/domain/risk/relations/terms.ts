@@ -133,6 +133,7 @@ export function covers(outer: RelationTerm, inner: RelationTerm): boolean {
     return outer.value.startsWith('*') && outer.value === inner.value.replace(/^[^.]+/, '*')
   }
   if (outer.kind !== 'network') return false
-  const [wide, narrow] = [parseNetwork(outer.value), parseNetwork(inner.value)]
+  const wide = parseNetwork(outer.value)
+  const narrow = parseNetwork(inner.value)
   return wide !== null && narrow !== null && containsNetwork(wide, narrow)
 }

@@ -4,7 +4,8 @@ import { off, on } from '../values/read-value.js'
 import { finding, hasAny, wordOf, wordSet, type ChangedField } from './changed-fields.js'
 
 export function findExposure(field: ChangedField): Finding | null {
-  const [before, after] = [wordOf(field.before), wordOf(field.after)]
+  const before = wordOf(field.before)
+  const after = wordOf(field.after)
   if (after === undefined) return null
   const tail = field.words.slice(-6).join(' ')
   for (const exposure of exposures) {

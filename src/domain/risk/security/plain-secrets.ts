@@ -82,7 +82,8 @@ export function checkSecrets(
   const all = policies().flatMap(({ name, document }) =>
     document.rules.map((rule) => ({ name: `${name}/${rule.id}`, rule })),
   )
-  const [paths, rules] = [new Set<Path>(), new Set<string>()]
+  const paths = new Set<Path>()
+  const rules = new Set<string>()
   for (const { path, value, isReported, isDetected = false } of suspects) {
     const exempting = all.filter(({ rule }) =>
       rule.notSecret?.some((glob) => globMatches(glob, path)),

@@ -91,7 +91,8 @@ function meaningOf({ name, words }: ChangedField): Meaning | null {
 }
 
 function weakerProtection(field: ChangedField): Finding | null {
-  const [before, after] = [strengthOf(field.before), strengthOf(field.after)]
+  const before = strengthOf(field.before)
+  const after = strengthOf(field.after)
   const meaning = after === null ? null : meaningOf(field)
   if (meaning === null || after === null) return null
   const { protection, protects, isWhole } = meaning
@@ -168,7 +169,8 @@ function plainScheme(field: ChangedField): Finding | null {
   const [before, after] = [field.before, field.after].map(
     (values) => /^([a-z][a-z0-9+]{0,20}):\/\/([^/]*)/.exec(wordOf(values) ?? '') ?? [],
   )
-  const [[, old] = [], [, now, host = ''] = []] = [before, after]
+  const [, old] = before ?? []
+  const [, now, host = ''] = after ?? []
   if (now === undefined || old !== `${now}s`) return null
   // The URL may contain a password, so only its scheme is shown.
   return findingAt(field, {

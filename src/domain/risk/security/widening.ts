@@ -13,7 +13,8 @@ export function findWidening(field: ChangedField): Finding | null {
   const role = roleOf(field)
   // A deleted list falls back to the program's default, which is unknown here.
   if (field.after === undefined && role !== 'denies') return null
-  const [old, now] = [entriesOf(field.before), entriesOf(field.after)]
+  const old = entriesOf(field.before)
+  const now = entriesOf(field.after)
   // An entry that leaves a deny list gains access.
   const [before, after] = role === 'denies' ? [now, old] : [old, now]
   const lists = { before, after }
@@ -100,7 +101,8 @@ function gainOf(
   covers: (outer: string, inner: string) => boolean,
   breadthOf: (entry: string) => number,
 ): Gain<string> {
-  const [old, now] = [new Set(before), new Set(after)]
+  const old = new Set(before)
+  const now = new Set(after)
   const added = [...now]
     .filter((entry) => !old.has(entry))
     .map((entry) => ({ entry, breadth: breadthOf(entry) }))
@@ -198,7 +200,8 @@ const highest = ranks.length - 1
 /** `*.example.com` covers `www.example.com`, `repo:write` covers `repo:read`, and `admin` covers every role. */
 function takesIn(outer: string, inner: string, role: Role): boolean {
   if (outer === inner || matchesStar(outer, inner) || isEverybody(outer, role)) return true
-  const [a, b] = [splitRight(outer), splitRight(inner)]
+  const a = splitRight(outer)
+  const b = splitRight(inner)
   return a.scope === b.scope && b.rank >= 0 && a.rank > b.rank
 }
 
@@ -218,7 +221,8 @@ function isEverybody(name: string, role: Role): boolean {
 function matchesStar(pattern: string, name: string): boolean {
   const at = pattern.indexOf('*')
   if (at < 0) return false
-  const [before, after] = [pattern.slice(0, at), pattern.slice(at + 1)]
+  const before = pattern.slice(0, at)
+  const after = pattern.slice(at + 1)
   const longEnough = name.length >= before.length + after.length
   return longEnough && name.startsWith(before) && name.endsWith(after)
 }

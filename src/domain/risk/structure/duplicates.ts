@@ -35,7 +35,8 @@ export function findDuplicates(differences: Differences): readonly Finding[] {
 
 /** A name that a text assigns twice is read as a list. */
 function setAgain({ key, record }: ComparedCollection): string | undefined {
-  const [before, after] = [memberOf(record.before, key), memberOf(record.after, key)]
+  const before = memberOf(record.before, key)
+  const after = memberOf(record.after, key)
   // The names of systemd, such as `Environment` and `After`, add up.
   const addsUp = /^[A-Z][a-z]/.test(key) && !/^"?\w+"?$/.test(contentOf(before))
   return isScalar(before) && isList(after) && !addsUp

@@ -40,7 +40,8 @@ export function isMoved(
       ...differences.texts.flatMap(({ after }) => after ?? []),
     ])
   written.set(differences, traits)
-  let [all, found] = [0, 0]
+  let all = 0
+  let found = 0
   for (const { key, before } of removed) {
     for (const trait of traitsOf(key, before)) {
       if (++all > sampleMax) return found * 2 > sampleMax

@@ -111,10 +111,8 @@ function checkLikeRecords(peers: readonly JsonObject[]): ShapeCheck {
       return `lacks ${shownNames(missing)}, which the other entries have`
     }
     for (const [key, check] of common) {
-      const [old, now] = [
-        isRecord(before) ? memberOf(before, key) : undefined,
-        memberOf(after, key),
-      ]
+      const old = isRecord(before) ? memberOf(before, key) : undefined
+      const now = memberOf(after, key)
       const what =
         now === undefined || now === old ? undefined : check?.({ before: old, after: now })
       if (what !== undefined) return `its ${shownNames([key])} ${what}`

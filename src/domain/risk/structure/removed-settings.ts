@@ -88,7 +88,8 @@ function lostSafeguard(
   record: ChangedRecord,
   member: Node,
 ): Finding | undefined {
-  const [name, value] = [wordsIn(member.key), member.before]
+  const name = wordsIn(member.key)
+  const value = member.before
   if (isOff(value) || isDispensable(name) || isDispensable(record.name) || isProse({ name }))
     return undefined
   const isInGuard = isGuard(record.name.slice(-1)) && record.ofPaths === undefined && !record.isItem

@@ -99,7 +99,8 @@ function ruleOf(item: Json): Rule {
     }
   }
   for (const key of Object.keys(item).sort(compareCodeUnits)) {
-    const [words, value] = [wordsIn(key), item[key] ?? null]
+    const words = wordsIn(key)
+    const value = item[key] ?? null
     if (typeof value === 'number' && isRank(words)) rank = value
     else if (key === 'continue' && value === true) conditions.set(key, [contentOf(item)])
     else if (isOutcome(words.slice(0, 1)) && !/port|cidr/i.test(key)) outcome.push(contentOf(value))
@@ -142,7 +143,8 @@ function covers(outer: Rule, inner: Rule): boolean {
 
 function includes(key: string, wide: string, narrow: string): boolean {
   if (wide === narrow) return true
-  const [outer, inner] = [parseNetwork(wide), parseNetwork(narrow)]
+  const outer = parseNetwork(wide)
+  const inner = parseNetwork(narrow)
   if (outer !== null) return inner !== null && containsNetwork(outer, inner)
   if (wide.startsWith('*')) return narrow.endsWith(wide.slice(1))
   const stem = wide.replace(/\.?\*{1,2}$/, '')
@@ -170,7 +172,8 @@ function inList(
   { before = [], after = [] }: DifferenceSides<readonly Json[]>,
 ): Finding | undefined {
   if (before.length === 0 || after.length === 0) return undefined
-  let [old, now] = [rulesOf(list.path, before), rulesOf(list.path, after)]
+  let old = rulesOf(list.path, before)
+  let now = rulesOf(list.path, after)
   const haveOutcomes = now.every(({ outcome }) => outcome !== '')
   const isReordered = 'isReordered' in list && list.isReordered
   const areRules =
@@ -181,7 +184,8 @@ function inList(
       rules.toSorted((a, b) => sign * ((a.rank ?? 0) - (b.rank ?? 0)))
     // Products differ in whether the lowest or the highest number comes first. The old list shows which.
     const sign = shadowedIn(sorted(old, 1)) <= shadowedIn(sorted(old, -1)) ? 1 : -1
-    ;[old, now] = [sorted(old, sign), sorted(now, sign)]
+    old = sorted(old, sign)
+    now = sorted(now, sign)
   }
   const gained = shadowedIn(now) - shadowedIn(old)
   return gained > 0 ? shadowing(list, gained, now.slice(0, -1).some(isCatchAll)) : undefined

@@ -119,7 +119,8 @@ function droppedConditions(differences: Differences, record: ChangedRecord): rea
     record.removed.length > 0 && isInDestructiveJob({ ...record, record, parent: record })
   const isReplaced = record.added.length >= record.removed.length
   return record.removed.flatMap((member) => {
-    const [words, value] = [wordsIn(member.key), member.before]
+    const words = wordsIn(member.key)
+    const value = member.before
     const isOne =
       (isSelector(words.slice(-1)) && words.at(-1) !== 'only') || isSelector(words.slice(0, 1))
     const isDropped = isCondition || isOne || (isJob && isNarrowing(words))

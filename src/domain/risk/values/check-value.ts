@@ -103,9 +103,11 @@ export function choiceMismatch(
 
 /** Abbreviations such as `lru` and `lfu` differ by one letter on purpose. Two swapped letters are still a typo. */
 function differsInAbbreviation(a: string, b: string): boolean {
-  const [old, now] = [wordsOf(a), wordsOf(b)]
+  const old = wordsOf(a)
+  const now = wordsOf(b)
   const at = old.findIndex((word, at) => word !== now[at])
-  const [one = '', other = ''] = [old[at], now[at]]
+  const one = old[at] ?? ''
+  const other = now[at] ?? ''
   const replaced = one.split('').filter((letter, at) => letter !== other[at])
   return one.length <= 3 && one.length === other.length && replaced.length === 1
 }

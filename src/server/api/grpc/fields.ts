@@ -34,7 +34,8 @@ export function prefix(text: string): string {
 
 /** Returns `within` sorted and without overlaps, so that equal ranges share their prepared answers. */
 export function range(asked: PathRange): PathRange {
-  const [whole, { within = [] }] = [prefix(asked.prefix), asked]
+  const whole = prefix(asked.prefix)
+  const { within = [] } = asked
   if (within.length === 0) return { prefix: whole }
   const isInside = (one: string): boolean => one.endsWith('/') && covers(whole, prefix(one))
   if (within.length <= limits.reportReadsMax && within.every(isInside))

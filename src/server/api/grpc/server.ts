@@ -399,7 +399,8 @@ function serverOptions(limits: ApiLimits): Record<string, number> {
 
 function credentialsOf(pair: ApiOptions['tls']): ServerCredentials {
   if (pair === 'plaintext') return ServerCredentials.createInsecure()
-  const [cert, key] = [Buffer.from(pair.certificate), Buffer.from(pair.key)]
+  const cert = Buffer.from(pair.certificate)
+  const key = Buffer.from(pair.key)
   try {
     // Validate the pair now. grpc-js would do so only at the first connection.
     tls.createSecureContext({ cert, key })

@@ -64,8 +64,10 @@ export function* pageOf<Position extends string | number, Value, Item>(
   for (let round = 0; ; round++) {
     const mayPause = round <= pausedRoundsMax
     const names = written.take()
-    if (names === null) [slots, upTo] = [[], undefined]
-    else slots = slots.filter(({ name }) => !names.has(name))
+    if (names === null) {
+      slots = []
+      upTo = undefined
+    } else slots = slots.filter(({ name }) => !names.has(name))
     for (const name of names ?? []) {
       const position = plan.positionOf(name)
       if (position !== undefined && upTo !== undefined && (upTo === null || position <= upTo)) {

@@ -193,7 +193,8 @@ export class TurnQueues {
 
   async #list(): Promise<Listed> {
     const { fleet, clock, timeSlices } = this.#options
-    const [listed, beganMs] = [this.#listed, clock.wallMs()]
+    const listed = this.#listed
+    const beganMs = clock.wallMs()
     const keptMs = Math.max(kept.msMin, kept.times * (listed?.tookMs ?? 0))
     if (listed !== undefined && Math.abs(beganMs - listed.atMs) < keptMs) return listed
     function* list(): Steps<Listed> {

@@ -25,7 +25,8 @@ parentPort?.on('message', (message: Portion | AnalysisRequest | ServiceDryRun) =
       return
     }
     const { subject, secrets, secretsOfPlan } = message
-    const [own, ofPlan] = [analysesWith(secrets), analysesWith(secretsOfPlan)]
+    const own = analysesWith(secrets)
+    const ofPlan = analysesWith(secretsOfPlan)
     const report = assess(receiver.subjectOf(subject), own, version, ofPlan)
     parentPort?.postMessage({ result: report })
   } catch (thrown) {

@@ -138,7 +138,8 @@ export class StateWriter {
     const { machine, timeSlices } = this.#ports
     const derived = machine.unsaved()
     const writes = [...this.#writes.values(), ...derived.writes]
-    const [entries, bytes] = [this.#entries, this.#bytes]
+    const entries = this.#entries
+    const bytes = this.#bytes
     this.#writes = new Map()
     this.#entries = 0
     this.#bytes = 0

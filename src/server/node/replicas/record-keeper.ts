@@ -172,7 +172,8 @@ function isComplete(watched: Watched): boolean {
 /** While no promotion waits, only what a restart must not lose is worth an entry. */
 function hasNews(watched: Watched): boolean {
   const { source, own, askedIndex, counter } = watched
-  const [signed, now] = [signedRecord(watched), counter.record]
+  const signed = signedRecord(watched)
+  const now = counter.record
   if (askedIndex > 0) {
     const isFresh = (own?.index ?? 0) > Math.max(askedIndex, source.revision)
     if (!isFresh || signed.units !== now.units) return true

@@ -51,7 +51,8 @@ export function* lookAtReplicas(
     const failed = others.filter(({ unit }) => unit.problem !== undefined).length
     return { reached: some.length, applied: some.length - others.length, failed }
   }
-  const [each, counts] = [reporters.map(count), count(allOf(reporters))]
+  const each = reporters.map(count)
+  const counts = count(allOf(reporters))
   const isShort = (good: number, all: number): boolean => good * 100 < all * reports.applied
   if (each.some(({ reached, failed }) => isShort(reached - failed, reached)))
     return { units: 'unwell', counts }

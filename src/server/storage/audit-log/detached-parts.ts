@@ -88,7 +88,8 @@ export class DetachedParts implements PartStore {
 const portionBytes = 2 * 1024 * 1024
 
 function* inPortions(parts: readonly Uint8Array[]): Generator<readonly Uint8Array[]> {
-  let [first, bytes] = [0, 0]
+  let first = 0
+  let bytes = 0
   for (const [at, part] of parts.entries()) {
     bytes += part.length
     if (bytes < portionBytes && at < parts.length - 1) continue

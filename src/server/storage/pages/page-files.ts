@@ -327,7 +327,8 @@ function encode(pages: readonly PageWrite[]): { readonly frame: Buffer; readonly
 }
 
 async function areSoundFrames(bytes: Buffer, rest: () => Promise<void>): Promise<boolean> {
-  let [at, restedAt] = [0, 0]
+  let at = 0
+  let restedAt = 0
   while (at + frameHeadBytes <= bytes.length) {
     const start = at + frameHeadBytes
     const digest = bytes.subarray(at + 4, start)

@@ -131,8 +131,10 @@ export class FileBase {
     let wholes: ReadonlyMap<string, Setting> | undefined
     for (const list of settings) {
       const { path } = list
-      const [pair, content] = [this.#pairs.get(path), active.get(path)]
-      const [had, has] = [basedParts.get(path) ?? [], parts.get(path) ?? []]
+      const pair = this.#pairs.get(path)
+      const content = active.get(path)
+      const had = basedParts.get(path) ?? []
+      const has = parts.get(path) ?? []
       if (!pair || content === undefined || had.length + has.length === 0) continue
       if (this.#isUnedited(list) || pair.cluster === this.#ofContent(path, content)) continue
       wholes ??= new Map(readWhole().map((one) => [one.path, one]))
@@ -162,7 +164,8 @@ export class FileBase {
   }
 
   #isUnedited(setting: Setting): boolean {
-    const [pair, { file, text }] = [this.#pairs.get(setting.path), this.#ofSetting(setting)]
+    const pair = this.#pairs.get(setting.path)
+    const { file, text } = this.#ofSetting(setting)
     return pair?.file === file || pair?.text === text
   }
 
@@ -282,7 +285,8 @@ export class FileBase {
 
   /** A setting is looked at first, and settled or proposed later. */
   readonly #ofSetting = caches.memoize(({ path, value, written }: Setting) => {
-    const [typed, untyped] = [canonicalText(value), untypedText(written)]
+    const typed = canonicalText(value)
+    const untyped = untypedText(written)
     const file = this.#state.fingerprint(path, typed)
     return { file, text: untyped === typed ? file : this.#state.fingerprint(path, untyped) }
   })

@@ -64,7 +64,8 @@ export class LocalState {
   }
 
   async write(name: readonly string[], record: unknown): Promise<void> {
-    const [file, json] = [this.#fileOf(name), JSON.stringify(record)]
+    const file = this.#fileOf(name)
+    const json = JSON.stringify(record)
     const text = `${this.fingerprint(file, json)}\n${json}\n`
     if (this.#texts.get(file) === text) return
     this.#texts.set(file, text)

@@ -48,7 +48,8 @@ export interface ImportedFile {
 export function fileOf(top: string, values: readonly FileValue[]): ImportedFile {
   const folders = new Map<string, LayoutFolder>()
   for (const value of values) {
-    let [path, place] = [top, '']
+    let path = top
+    let place = ''
     for (const [depth, name] of value.names.entries()) {
       const folder: LayoutFolder = folders.get(path) ?? { place, depth, members: new Map() }
       folders.set(path, folder)

@@ -117,7 +117,9 @@ export function planLayouts(comparing: Comparing): LayoutPlan {
   const warnings: string[] = []
   for (const [prefix, own] of files) {
     const file = fileOf(prefix.slice(0, -1), own.map(valueOf))
-    const [main, layouts, promoted] = [layoutPathOf(prefix), activeOf(file), promotedOf(file)]
+    const main = layoutPathOf(prefix)
+    const layouts = activeOf(file)
+    const promoted = promotedOf(file)
     const paths = new Set(own.map(({ path }) => path))
     const others = (staying.get(prefix) ?? []).filter((path) => !paths.has(path))
     // A file whose order has not been kept so far is sorted in the cluster, although nobody reordered it.

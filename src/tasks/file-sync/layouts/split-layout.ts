@@ -52,9 +52,13 @@ export function splitLayout(
   /** Finds the outermost layout that may name the place, and the place as that layout writes it. */
   function findHome(place: string): { part: Part; inner: string; key: string } | undefined {
     const way = [top, ...pathsAlong(top, namesOfPlace(place))]
-    let [depth, key] = [0, keyOf(layoutPath)]
+    let depth = 0
+    let key = keyOf(layoutPath)
     for (const [at, path] of way.entries()) {
-      if (at > 0 && !mayName(path, key)) [depth, key] = [at, keyOf(layoutPathOf(`${path}/`))]
+      if (at > 0 && !mayName(path, key)) {
+        depth = at
+        key = keyOf(layoutPathOf(`${path}/`))
+      }
     }
     const folder = way[depth] ?? top
     // A layout without a value of its readers would only give its folder's name away.

@@ -27,10 +27,8 @@ export function readPasted(
   if (Buffer.byteLength(text) > documentBytesMax)
     throw badInput(`The text is larger than ${documentBytesMax} bytes.`)
   if (format !== undefined) return readAs(text, format, 'The text', below)
-  const [env, yaml] = [
-    attempt(() => readAs(text, 'env', 'As .env, the text', below)),
-    attempt(() => readAs(text, 'yaml', 'As YAML, the text', below)),
-  ]
+  const env = attempt(() => readAs(text, 'env', 'As .env, the text', below))
+  const yaml = attempt(() => readAs(text, 'yaml', 'As YAML, the text', below))
   // YAML would take a broken line such as `A="b: c` for a name with a value.
   const isYaml =
     !(yaml instanceof Error) && !yaml.settings.some(({ names }) => names[0]?.includes('='))

@@ -101,7 +101,8 @@ export function isOfSource(changeId: string, origin: ImportOrigin): boolean {
 
 /** Reports whether an import under this prefix gave out the id, whatever its source was. Numbered ids do not tell. */
 export function isOfPrefix(changeId: string, below: string, diff: readonly DiffView[]): boolean {
-  const [what, content] = [changeId.slice(0, halfDigits), digestOf(diff)]
+  const what = changeId.slice(0, halfDigits)
+  const content = digestOf(diff)
   for (let time = 0; time < timesMax; time += 1) {
     if (idOfContent(content, { below, source: '' }, time).startsWith(what)) return true
   }

@@ -83,7 +83,8 @@ function batchesOf(
   let left = { ops: 0, inline: 0, detached: 0 }
   // A list and its parts stay in one change, or a service would get the one without the other.
   for (const unit of groupedBy(differences, ({ path }) => listOfPart(path) ?? path).values()) {
-    let [inline, detached] = [0, 0]
+    let inline = 0
+    let detached = 0
     for (const op of unit.map(opOf)) {
       const size = sizeOf(op)
       const isInline = 'sealed' in op || size <= inlineBytesMax

@@ -46,7 +46,8 @@ export function findLostSecrets(
   // The path of a list's secret changes with the other fields of its item, so the secret may only have moved.
   const arriving = new Set(
     divergences.flatMap(({ item: { path } }) => {
-      const [list, value = null] = [listOfPart(path), values.get(path)]
+      const list = listOfPart(path)
+      const value = values.get(path) ?? null
       return list === undefined
         ? fieldsOf(path, value).map((field) => canonicalText([path, field.value]))
         : canonicalText([list, value])

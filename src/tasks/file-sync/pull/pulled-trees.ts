@@ -62,7 +62,8 @@ export async function layOutPull(
         .map(({ path, content }) => [path, plainOf(content)] as const),
       ...edits.map(({ path, after }) => [path, plainOf(after)] as const),
     ])
-  const [layoutsBefore, layoutsMerged] = [layoutsAfter(asItIs), layoutsAfter(merged)]
+  const layoutsBefore = layoutsAfter(asItIs)
+  const layoutsMerged = layoutsAfter(merged)
   return {
     hasOwnLayout: merged.length > 0,
     treeOf(own, document) {
@@ -96,7 +97,9 @@ function applyChanges(file: RawValue, before: RawValue, after: RawValue): RawVal
     ? new Map([...before, ...file])
     : file
   for (const name of mergeOrder([...before.keys()], [...ordered.keys()], [...after.keys()])) {
-    const [own, old, now] = [file.get(name), before.get(name), after.get(name)]
+    const own = file.get(name)
+    const old = before.get(name)
+    const now = after.get(name)
     const isRespelled = textOf(spellingOf(before, name)) !== textOf(spellingOf(after, name))
     const spelling = spellingOf(isRespelled ? after : file, name)
     const isInAll = own !== undefined && old !== undefined && now !== undefined

@@ -38,7 +38,8 @@ export function spellPulled(
   const spell = (mapping: RawMap, above: readonly string[]): RawMap => {
     const result = new Map<string, RawValue>()
     for (const [name, value] of mapping) {
-      const [place, usual] = [[...above, name], spellingOf(mapping, name)]
+      const place = [...above, name]
+      const usual = spellingOf(mapping, name)
       const spelling = usual?.quote ? usual : (spellings.get(flatVariableName(place)) ?? usual)
       setMember(result, name, isRawMap(value) ? spell(value, place) : value, spelling)
     }

@@ -33,7 +33,8 @@ export async function findCarriedMarks(
   const reasons = new Reasons(client, clusterId)
   const carried: string[] = []
   for (const [path, { content, changeId }] of await entriesAt(client, [...values.keys()])) {
-    const [before = null, after = null] = [plainOf(content), values.get(path)]
+    const before = plainOf(content) ?? null
+    const after = values.get(path) ?? null
     const isSafeEdit =
       typeof before === 'string' && isText(after) && !mayAddSecret(path, before, after)
     const isSame = canonicalText(before) === canonicalText(after)

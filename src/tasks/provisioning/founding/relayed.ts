@@ -43,7 +43,8 @@ export async function callThroughRelay(
   // With the nonce, an earlier answer does not fit this call.
   const call = JSON.stringify({ nonce: randomUUID(), step, handedIn })
   const said = membersOf(await post(invitation, `${url}founding/call`, call, signal))
-  const [answer, certificate] = [textOf(said['answer']), textOf(said['certificate'])]
+  const answer = textOf(said['answer'])
+  const certificate = textOf(said['certificate'])
   const signature = Buffer.from(textOf(said['signature']), 'base64')
   if (isSigned(invitation, certificate, signedBytes(call, answer), signature)) return answer
   throw failure(

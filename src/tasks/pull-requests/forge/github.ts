@@ -106,7 +106,8 @@ export function actionsForge(api: ForgeApi, job: ActionsJob): Forge {
       })
       // The token of a job on GitHub may not read /user, but the status names its account.
       const author = membersOf(status)['creator'] ?? (await api.call('GET', '/user'))
-      const [all, one] = [`${route}/issues/${number}/comments`, `${route}/issues/comments`]
+      const all = `${route}/issues/${number}/comments`
+      const one = `${route}/issues/comments`
       const routes = { all, one, edit: 'PATCH', authorField: 'user' } as const
       await keepComment(api, routes, { context, text: comment, author })
     },

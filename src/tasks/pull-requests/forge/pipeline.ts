@@ -74,7 +74,8 @@ export function forgeOf(
   }
   if (has('GITLAB_CI')) {
     const commit = read('CI_COMMIT_SHA', 'commit')
-    const [project, source] = ['CI_MERGE_REQUEST_PROJECT', 'CI_MERGE_REQUEST_SOURCE_BRANCH_SHA']
+    const project = 'CI_MERGE_REQUEST_PROJECT'
+    const source = 'CI_MERGE_REQUEST_SOURCE_BRANCH_SHA'
     // The pipeline of a fork runs in the fork, but the number belongs to the project that it merges into.
     const owner = has(`${project}_ID`) && has(`${project}_URL`) ? project : 'CI_PROJECT'
     return gitLabForge(apiOf('GitLab', 'CI_API_V4_URL'), {

@@ -11,7 +11,11 @@ export const node = (id: string, host = id): ClusterNode => ({
   client: `${host}:7200`,
   status: `${host}:7300`,
 })
-export const [a, b, c, d, e] = [node('a'), node('b'), node('c'), node('d'), node('e')]
+export const a = node('a')
+export const b = node('b')
+export const c = node('c')
+export const d = node('d')
+export const e = node('e')
 
 export interface Server extends ClusterNode {
   readonly says: readonly ClusterNode[]

@@ -109,7 +109,8 @@ await t.test(
 
 await t.test('a sealed mapping reaches all that a plain one could', async (t) => {
   const { recipient } = await generateIdentity()
-  const [path, governed] = ['/p/db/replica', { featureLevel: 15, policies: () => [] }]
+  const path = '/p/db/replica'
+  const governed = { featureLevel: 15, policies: () => [] }
   for (const value of [{ ssl: false }, 'a password']) {
     const content = await sealJson(path, value, [{ name: 'shop', recipient }])
     for (const form of [content, { sealed: content }]) {

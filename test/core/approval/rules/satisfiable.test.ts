@@ -268,7 +268,8 @@ await t.test('property: what is accepted can pass with any one possible author t
   })
   const need = fc.uniqueArray(line, { selector: (one) => one.group, minLength: 1, maxLength: 3 })
   const members = fc.subarray(persons, { minLength: 2 })
-  let [accepted, refused] = [0, 0]
+  let accepted = 0
+  let refused = 0
   fc.assert(
     fc.property(need, members, members, members, fc.constantFrom(...names), (need, g, h, i, by) => {
       const one: Rule = { ...rule, propose: { groups: [by] }, need }

@@ -74,7 +74,8 @@ await t.test('a window is open exactly when the local clock is in it', (t) => {
     })
     const days = fc.subarray([...week], { minLength: 1 })
     const property = fc.property(days, hours, moment, (named, ends, { year, month, hour }) => {
-      const [from, to] = [Math.min(...ends), Math.max(...ends)]
+      const from = Math.min(...ends)
+      const to = Math.max(...ends)
       const isOpen = (ms: number) => {
         const [, day = '', local] = /(\w+)\D+(\d+)/.exec(clock.format(ms).toLowerCase()) ?? []
         return named.some((one) => one === day) && from <= Number(local) && Number(local) < to

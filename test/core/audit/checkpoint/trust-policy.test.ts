@@ -163,8 +163,10 @@ await t.test('property: a quorum is what counting from the leaves up gives', (t)
   const split = fc.tuple(fc.nat(4), fc.nat(), fc.nat(), fc.nat())
   fc.assert(
     fc.property(split, fc.subarray(names), ([at, x, y, z], cosigned) => {
-      const [left, right] = [names.slice(0, at), names.slice(at)]
-      const [k, l] = [at === 0 ? 0 : (x % at) + 1, (y % (5 - at)) + 1]
+      const left = names.slice(0, at)
+      const right = names.slice(at)
+      const k = at === 0 ? 0 : (x % at) + 1
+      const l = (y % (5 - at)) + 1
       const groups = [
         ...(at === 0 ? [] : [`group left ${k} ${left.join(' ')}`]),
         `group right ${l} ${right.join(' ')}`,

@@ -18,10 +18,8 @@ await t.test('whether people stand behind it, and that it was undone', async (t)
     const own = findings.filter(({ step }) => step !== 'lineage')
     return { change, said: own.slice(-2).map((each) => each.found) }
   }
-  const [kept, undone] = [
-    activeEmergency(harness, { '/prod/a': 1 }),
-    activeEmergency(harness, { '/prod/b': 1 }),
-  ]
+  const kept = activeEmergency(harness, { '/prod/a': 1 })
+  const undone = activeEmergency(harness, { '/prod/b': 1 })
   t.match(await found(kept), {
     change: { approvers: ['bob'], emergency: { ratifiedBy: [] } },
     said: [/approvers: 1, minimum: 1/, /not ratified when/],

@@ -18,7 +18,8 @@ import {
 } from './lineage-cases.js'
 import { approved, approving, chosen, pass } from './standing-cases.js'
 
-const [path, rulesPath] = ['/prod/flags/new', '/prod/flags/folder/rules']
+const path = '/prod/flags/new'
+const rulesPath = '/prod/flags/folder/rules'
 
 const document: StandingApproval = {
   people: ['bob'],

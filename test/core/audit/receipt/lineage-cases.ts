@@ -334,7 +334,8 @@ async function forgedSteps(): Promise<readonly ForgedLineage[]> {
   const { harness, receipt } = await withInventedKey()
   const step = (fields: StepFields = {}) => signedStep(harness, { ...bringingTheKey, ...fields })
   const by = (fields: StepFields): Receipt => withSteps(receipt, step(fields))
-  const [real, other] = [step(), step()]
+  const real = step()
+  const other = step()
   const approvals = real.approvals.map((each) => ({ ...each, signature: copy.sign(each.body) }))
   const after = (modRevision: number, fields: JsonObject) =>
     step({

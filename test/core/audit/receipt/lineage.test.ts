@@ -217,7 +217,8 @@ await t.test('every activation of a random history of governance is proven', asy
     people: fc.shuffledSubarray(everybody, { minLength: 6 }),
     then: fc.constantFrom('stays', 'stays', 'granted', 'proposed'),
   })
-  let [proven, rolledBack] = [0, 0]
+  let proven = 0
+  let rolledBack = 0
   await fc.assert(
     fc.asyncProperty(fc.array(move, { minLength: 12, maxLength: 12 }), async (moves) => {
       const harness = companyHarness()

@@ -103,7 +103,8 @@ export async function afterSkippedRollout() {
 const failing =
   (verdict: ForgedLineage['verdict']) =>
   (name: string, receipt: Receipt, why: RegExp): ForgedLineage => ({ name, receipt, verdict, why })
-const [invalid, undecided] = [failing('invalid'), failing('undecided')]
+const invalid = failing('invalid')
+const undecided = failing('undecided')
 const rulesIn = ({ rules }: Receipt) => rules as unknown as readonly EffectiveRule[]
 
 export async function forgedReached(): Promise<readonly ForgedLineage[]> {

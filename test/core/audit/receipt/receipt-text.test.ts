@@ -39,7 +39,8 @@ await t.test('a string keeps its white space, also a long one and one without an
 
 await t.test('a check is skipped only for the same reader and the same text', (t) => {
   const last = new LastCheck<object, number>()
-  const [one, other] = [{}, {}]
+  const one = {}
+  const other = {}
   let checks = 0
   const outcomes = [
     last.of(one, 'a', () => (checks += 1)),

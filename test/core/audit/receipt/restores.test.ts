@@ -58,7 +58,8 @@ await t.test('genesis alone believes no restore, and says the line to add', asyn
 })
 
 await t.test('a name covers one document, not its epoch', async (t) => {
-  const [honest, other] = [await setup('gone'), await setup('gone', 5000)]
+  const honest = await setup('gone')
+  const other = await setup('gone', 5000)
   t.match(verdictOf(other.stood, byGenesis(honest.harness, honest.name)), /^undecided/)
   const named = byPolicy(honest.harness, `restore ${honest.name}\n`)
   t.equal(verdictOf(honest.stood, named), 'valid')

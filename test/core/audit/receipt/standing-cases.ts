@@ -34,7 +34,9 @@ import {
 
 type Values = Readonly<Record<string, Json>>
 
-export const [flag, replicas, image] = ['/prod/flag', '/prod/replicas', '/prod/test/image'] as const
+export const flag = '/prod/flag'
+export const replicas = '/prod/replicas'
+export const image = '/prod/test/image'
 const until = monday + 80 * day
 
 const choices: StandingApproval = {
@@ -270,7 +272,8 @@ export async function honestEnds() {
 const failing =
   (verdict: ForgedLineage['verdict']) =>
   (name: string, receipt: Receipt, why: RegExp): ForgedLineage => ({ name, receipt, verdict, why })
-const [invalid, undecided] = [failing('invalid'), failing('undecided')]
+const invalid = failing('invalid')
+const undecided = failing('undecided')
 
 /** The author signs again with these fields. */
 const edited = (receipt: Receipt, fields: JsonObject): Receipt =>
@@ -461,7 +464,8 @@ function forgedDeletions({
       { rollback: changeId, paths: [path] },
     )
   const plan = { plan: 'ops', ops: opsOf({ [replicas]: 3 }) } as const
-  const [unsigned, cannot] = [/no approved change has the value/, /the rollback cannot write/]
+  const unsigned = /no approved change has the value/
+  const cannot = /the rollback cannot write/
   const other = { set: { '/prod/new': 1 } }
   return [
     undecided(

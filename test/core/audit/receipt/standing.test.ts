@@ -12,7 +12,8 @@ import {
 import { checkNamedFile, trustInPolicy } from '../../../../src/tasks/verify-log/index.js'
 import { forgedUses, honestEnds, honestUses } from './standing-cases.js'
 
-const [uses, ends] = [await honestUses(), await honestEnds()]
+const uses = await honestUses()
+const ends = await honestEnds()
 
 function trustIn({ proof }: Receipt): Trust {
   return { kind: 'genesis', clusterId: proof.checkpoint.origin.split('/')[1] ?? '' }

@@ -43,7 +43,8 @@ export async function startSecurityKeyAgent(
   const blob = strings(type, ...point, application)
   // A socket's path is limited to about 100 bytes.
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-sk-'))
-  const [socket, publicKeyFile] = [path.join(folder, 'agent'), path.join(folder, 'key.pub')]
+  const socket = path.join(folder, 'agent')
+  const publicKeyFile = path.join(folder, 'key.pub')
   await writeFile(publicKeyFile, `${type} ${blob.toString('base64')} token\n`)
   const agent = { socket, publicKeyFile, counter: 0, flags: 0x01 }
 

@@ -26,7 +26,8 @@ export interface TestAgent {
 export async function startAgent(t: Test): Promise<TestAgent> {
   // A socket's path is limited to about 100 bytes, which a test's own folder may exceed.
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-ssh-'))
-  const [socket, askpass] = [path.join(folder, 'agent'), path.join(folder, 'askpass')]
+  const socket = path.join(folder, 'agent')
+  const askpass = path.join(folder, 'askpass')
   const env = { PATH: process.env['PATH'], HOME: folder, SSH_AUTH_SOCK: socket }
   const agent = spawn('ssh-agent', ['-D', '-a', socket], {
     env: { ...env, SSH_ASKPASS: askpass, SSH_ASKPASS_REQUIRE: 'force', DISPLAY: 'none' },

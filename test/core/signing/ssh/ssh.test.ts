@@ -63,7 +63,8 @@ await t.test('a file that cannot be used says why', withoutOpenSsh, async (t) =>
 
 await t.test('a public key may be in PEM, and is not a comment', withoutOpenSsh, async (t) => {
   const { keygen } = await startAgent(t)
-  const [key, old] = [await publicHalf(await keygen('new')), await publicHalf(await keygen('old'))]
+  const key = await publicHalf(await keygen('new'))
+  const old = await publicHalf(await keygen('old'))
   const lineOf = ({ type, blob }: SshKey): string => `${type} ${toBase64(blob)}\n`
   const pem = `-----BEGIN PUBLIC KEY-----\r\n${toBase64(spkiOfSshKey(key)!)}\r\n-----END PUBLIC KEY-----`
   for (const text of [pem, ` # ${lineOf(old)}${lineOf(key)}`]) {
@@ -74,7 +75,8 @@ await t.test('a public key may be in PEM, and is not a comment', withoutOpenSsh,
 
 await t.test('the agent makes the signature that the file makes', withoutOpenSsh, async (t) => {
   const { keygen, add, socket } = await startAgent(t)
-  const [file, other] = [await keygen('ada'), await keygen('p256', '-t', 'ecdsa')]
+  const file = await keygen('ada')
+  const other = await keygen('p256', '-t', 'ecdsa')
   await add(file, other)
   const keys = await listAgentKeys({ socket })
   const listed = (await add('-l')).trim().split('\n')
@@ -97,7 +99,8 @@ await t.test('a message that no agent takes is signed by its hash', withoutOpenS
   await add(file)
   const signer = agentSigner({ socket }, await publicHalf(file))!
   const long = new Uint8Array(700_000)
-  const [key, signature] = [rawPublicKey(signer.publicKeySpki)!, await signer.sign(long)]
+  const key = rawPublicKey(signer.publicKeySpki)!
+  const signature = await signer.sign(long)
   t.ok(verifyStrict(key, long, signature))
   t.notOk(verifyStrict(key, long.with(699_999, 1), signature))
 })

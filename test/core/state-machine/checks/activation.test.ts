@@ -79,7 +79,8 @@ await t.test('a pass on top of another change does not survive a revision of tha
   const reads = ['/prod/shop']
   const { changeId: first } = harness.propose({ by: 'alice', set: { '/prod/shop/zone': 1 } })
   const dependent = (path: string) => approved(harness, { [path]: 1 }, { dependsOn: [first] })
-  const [early, late] = [dependent('/prod/shop/a'), dependent('/prod/shop/b')]
+  const early = dependent('/prod/shop/a')
+  const late = dependent('/prod/shop/b')
   const basedOn = harness.index
   check(harness, early, 'pass', { reads })
   harness.revise(first, { by: 'alice', set: { '/prod/other': 1 } })
@@ -108,7 +109,8 @@ await t.test('a manual activation is refused without a pass, and no pass replace
 })
 
 await t.test('a change from another cluster waits, and its courier cannot pass it', async (t) => {
-  const [eu, us] = [euHarness(), usHarness()]
+  const eu = euHarness()
+  const us = usHarness()
   const carry = (set: Parameters<typeof approved>[1] = {}) => us.carry({ by: 'uma', set }, usQuorum)
   carry({ '/sys/cluster/featureLevel': 12 })
   carry({ '/sys/people/runner': json(person('runner', { kind: 'service' })) })
@@ -145,7 +147,8 @@ await t.test('a pass must cover the values of the change’s own rollback plan',
 
 await t.test('an absent runner blocks no emergency, rollback or revocation', (t) => {
   const harness = checkedHarness({}, everywhere)
-  const [value, deployment] = [approved(harness), approved(harness, { [image(1)]: 1 })]
+  const value = approved(harness)
+  const deployment = approved(harness, { [image(1)]: 1 })
   for (const changeId of [value, deployment]) check(harness, changeId, 'pass')
   const target = { changeId: value, contentDigest: harness.change(value).contentDigest }
   const rollback = approved(harness, { '/prod/a': null }, { kind: 'rollback', target })

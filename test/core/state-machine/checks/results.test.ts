@@ -189,7 +189,8 @@ await t.test('attempts are bounded, and the last pass can still be taken back', 
 await t.test('a result stops counting with its key or its service', (t) => {
   for (const removal of [revoking, suspending]) {
     const harness = checkedHarness()
-    const [passed, failed] = [open(harness), approved(harness, { '/prod/b': 1 })]
+    const passed = open(harness)
+    const failed = approved(harness, { '/prod/b': 1 })
     check(harness, passed, 'pass')
     check(harness, failed, 'fail')
     check(harness, failed, 'pass', { by: 'spare' })
@@ -264,7 +265,8 @@ await t.test('a write to what a check has read outdates its pass', (t) => {
     need: [{ count: 2, group: 'operators' }],
   })
   const harness = checkedHarness(nginx, { policies: [{ name: 'free', document: free }] })
-  const [before, after] = [open(harness), open(harness)]
+  const before = open(harness)
+  const after = open(harness)
   for (const [reads, path, wanted] of rows) {
     const basedOn = harness.index
     check(harness, before, 'pass', { reads })

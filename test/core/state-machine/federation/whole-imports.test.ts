@@ -51,10 +51,8 @@ await t.test('only a human who may propose adds a secret, and only the missing o
   t.equal(outcome(supply('courier')), 'ORIGIN_INVALID')
   t.equal(outcome(supply('xan')), 'AUTHOR_NOT_ALLOWED')
   t.equal(outcome(supply('uma', '/prod/mail/token')), 'NOT_AN_AUTHOR')
-  const [password, token] = [
-    sealedOp('/prod/mail/password', 'mail'),
-    sealedOp('/prod/mail/token', 'mail'),
-  ]
+  const password = sealedOp('/prod/mail/password', 'mail')
+  const token = sealedOp('/prod/mail/token', 'mail')
   const ops = [...(fields.ops ?? []), password, token]
   t.equal(outcome(us.propose({ ...fields, by: 'uma', ops })), 'ORIGIN_INVALID')
   t.equal(outcome(supply('uma')), 'OPEN')
@@ -96,7 +94,8 @@ await t.test('the author there cannot approve here with another key', async (t) 
 })
 
 await t.test('nor further on, behind a cluster that does not know her', async (t) => {
-  const [eu, us] = [euHarness(), usHarness({}, 19)]
+  const eu = euHarness()
+  const us = usHarness({}, 19)
   follow(us, documentOf(eu))
   const { changeId } = us.propose(
     bringFields({ eu, us }, await proofOf(eu, eu.activated({ '/prod/a': 1 }))),

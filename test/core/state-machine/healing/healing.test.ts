@@ -258,7 +258,8 @@ await t.test('proved is what helps in 4 of 5 cases, with 95 % certainty', async 
   // Beta(1 + s, 1 + f) is at most 4/5 as probably as s + f + 1 throws of that chance hit more than s times.
   const isCertain = (worked: number, failed: number): boolean => {
     const throws = BigInt(worked + failed + 1)
-    let [ways, sum] = [1n, 0n]
+    let ways = 1n
+    let sum = 0n
     for (let missed = 0n; missed <= BigInt(failed); missed += 1n) {
       sum += ways * 4n ** (throws - missed)
       ways = (ways * (throws - missed)) / (missed + 1n)

@@ -93,7 +93,8 @@ await t.test(
     harness.tick(5 * minute)
     harness.certify()
     const proven = deliveryIn(await harness.receipt(changeId), changeId)
-    const [edge, upgraded] = [new EdgeView([]), new EdgeView([])]
+    const edge = new EdgeView([])
+    const upgraded = new EdgeView([])
     for (const batch of harness.machine.writtenSince(0, '/prod/', 'every-stage')) {
       edge.apply(withDelivery(batch, proven))
       const isOld = upgraded.latest === null

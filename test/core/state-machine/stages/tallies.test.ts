@@ -160,7 +160,8 @@ await t.test('a selection waits like a next stage, and says why', async (t) => {
   check(blamed, 'HELD', blamed.harness.now + minute + 1)
 
   const frozen = started()
-  const [from, until] = [frozen.harness.now + hour, frozen.harness.now + 2 * hour]
+  const from = frozen.harness.now + hour
+  const until = frozen.harness.now + 2 * hour
   const freeze = { paths: ['/prod/**'], from, until, reason: 'Sale' }
   approved(frozen.harness, { set: { '/sys/freezes/sale': freeze } })
   frozen.harness.tick(10 * minute)

@@ -39,7 +39,8 @@ await t.test('the same fault and the same work as a check of each path', (t) => 
       for (let n = 0; n < 300; n++) write(state, `/${n % 2 === 0 ? 'a' : 'b'}/${n}`, 1)
       state.journal.commit()
       const agrees = (start: string, left: number): boolean => {
-        const [own, plain] = [{ left }, { left }]
+        const own = { left }
+        const plain = { left }
         const found = state.passedRanges.firstFault({ name: 'check', start }, own, (...all) => {
           calls.remembering += 1
           return checkWith(own)(...all)

@@ -15,7 +15,9 @@ import '../../../support/property-seed.js'
 import { hour, json } from '../../../support/state-machine/harness.js'
 import { digestOf, imageOf, pod, podSpec, reviewBody } from './objects.js'
 
-const [approved, unknown, revoked] = [imageOf(1), imageOf(2), imageOf(3)]
+const approved = imageOf(1)
+const unknown = imageOf(2)
+const revoked = imageOf(3)
 const nowMs = Date.UTC(2030, 0, 1)
 
 function knowing(fields: object = {}, more: Partial<AdmissionState> = {}): AdmissionState {

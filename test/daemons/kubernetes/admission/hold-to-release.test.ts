@@ -11,7 +11,10 @@ import '../../../support/property-seed.js'
 import { hour, json } from '../../../support/state-machine/harness.js'
 import { digestOf, imageOf, releaseOf, reviewBody } from './objects.js'
 
-const [good, bad, proxy, unknown] = [imageOf(1), imageOf(2), imageOf(3), imageOf(4)]
+const good = imageOf(1)
+const bad = imageOf(2)
+const proxy = imageOf(3)
+const unknown = imageOf(4)
 const env = [
   { name: 'LEVEL', value: 'info' },
   { name: 'MODE', value: 'fast' },

@@ -21,7 +21,10 @@ await t.test('the address that holds the most loses its oldest claim', (t) => {
     address: name[0]!,
     evicted: () => lost.push(name),
   })
-  const [a1, b1, b2, b3] = [claim('a1'), claim('b1'), claim('b2'), claim('b3')]
+  const a1 = claim('a1')
+  const b1 = claim('b1')
+  const b2 = claim('b2')
+  const b3 = claim('b3')
   const share = new FairShare(10)
   share.add(a1, 4)
   for (const each of [b1, b2, b3]) share.add(each, 2)

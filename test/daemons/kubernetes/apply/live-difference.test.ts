@@ -12,10 +12,8 @@ const ignore = (): void => undefined
 await t.test('a workload differs unless only the cluster has added to it', async (t) => {
   const running = (metadata: object, ...containers: object[]) =>
     objectOf('Deployment.apps', 'a', metadata, { spec: { template: { spec: { containers } } } })
-  const [web, sidecar] = [
-    { name: 'web', image: 'a@1' },
-    { name: 'proxy', image: 'b@3' },
-  ]
+  const web = { name: 'web', image: 'a@1' }
+  const sidecar = { name: 'proxy', image: 'b@3' }
   const owning = (...names: string[]) => {
     const items = Object.fromEntries(names.map((name) => [`k:{"name":"${name}"}`, {}]))
     return ownedBy('other', { 'f:template': { 'f:spec': { 'f:containers': items } } })
@@ -68,10 +66,8 @@ await t.test('outside of pods, it matters who has set a field', async (t) => {
 })
 
 await t.test('a variable is left out only if it has no effect', async (t) => {
-  const [first, last] = [
-    { name: 'A', value: '1' },
-    { name: 'A', value: '2' },
-  ]
+  const first = { name: 'A', value: '1' }
+  const last = { name: 'A', value: '2' }
   t.same(withoutOverridden([first, last]), [last])
   const read = [first, { name: 'B', value: '$(A)' }, last]
   t.same(withoutOverridden(read), read)

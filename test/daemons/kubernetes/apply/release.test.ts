@@ -262,7 +262,8 @@ async function sync(
 await t.test('a hook that an engine only annotates has not run again', async (t) => {
   const team = shop(t, {}, toFile)
   const complete = { status: { conditions: [{ type: 'Complete', status: 'True' }] } }
-  const [first, second] = [releaseOf(hook), releaseOf(hook, settings('a'))]
+  const first = releaseOf(hook)
+  const second = releaseOf(hook, settings('a'))
   await team.once(first, '1ms')
   await sync(team, 'first', complete)
   t.equal((await team.once(first, '1ms')).exit, 0)
@@ -276,7 +277,8 @@ await t.test('a hook that an engine only annotates has not run again', async (t)
 await t.test('a rollback does not wait for a Pod that no engine runs again', async (t) => {
   const team = shop(t, {}, toFile)
   const pod = { ...hook, apiVersion: 'v1', kind: 'Pod' }
-  const [first, second] = [releaseOf(pod), releaseOf(pod, settings('a'))]
+  const first = releaseOf(pod)
+  const second = releaseOf(pod, settings('a'))
   for (const [release, uid] of [
     [first, '1'],
     [second, '2'],

@@ -25,7 +25,8 @@ const root = t.testdir({
   },
   outside: { 'there.key': real.privateKey, 'there.conf': '', there: {} },
 })
-const [shop, outside] = [`${root}/shop`, `${root}/outside`]
+const shop = `${root}/shop`
+const outside = `${root}/outside`
 
 function find(text: string, active = '', given: readonly string[] = []): Promise<StandIns> {
   const isVisible = async (file: string): Promise<boolean> =>

@@ -23,7 +23,8 @@ async function read(content: string | Uint8Array): Promise<readonly string[]> {
   return samples.map(({ at, value }) => `${new Date(at).toISOString()} ${value}`)
 }
 
-const [one, two] = ['2026-03-04T09:00:00.000Z 63.5', '2026-03-04T09:01:00.000Z 1250']
+const one = '2026-03-04T09:00:00.000Z 63.5'
+const two = '2026-03-04T09:01:00.000Z 1250'
 
 await t.test('the same two samples, however they were saved', async (t) => {
   const files: Readonly<Record<string, string | Uint8Array>> = {

@@ -5,7 +5,8 @@ import type { Json } from '../../../../src/core/signing/index.js'
 
 type Names = Readonly<Record<string, Json>>
 
-const [own, shared] = ['/prod/shop/', '/prod/shared/'] as const
+const own = '/prod/shop/'
+const shared = '/prod/shared/'
 const reading = { from: own, shared: [shared] }
 
 const valuesOf = (ownNames: Names, sharedNames: Names): ReadonlyMap<string, Json> =>

@@ -181,7 +181,8 @@ await t.test('restricted deployments leave no trace, even after a reader has ask
 })
 
 await t.test('only the newest approvals are searched, however many there are', (t) => {
-  const [asked, unasked] = [new Shop(), new Shop()]
+  const asked = new Shop()
+  const unasked = new Shop()
   let version = 0
   const deploy = (name = `web:v${++version}`): void => {
     for (const shop of [asked, unasked]) shop.deploy(image(name))
@@ -246,7 +247,8 @@ await t.test('only a digest shows that a replica differs, and its health stays',
     t.equal(shop.cell().health, 'healthy')
     return shop.cell().artifacts?.listed[0]?.state
   }
-  const [approved, other] = [digestOf('worker:v1'), digestOf('other')]
+  const approved = digestOf('worker:v1')
+  const other = digestOf('other')
   for (const [artifact, state] of [
     [pinned('shop:1-arm64'), 'approved'],
     [`mirror.example/worker:latest@${approved}`, 'approved'],

@@ -15,11 +15,9 @@ import {
   type ProposeFields,
 } from '../../../support/state-machine/harness.js'
 
-const [flag, replicas, tls] = [
-  '/prod/shop/new_checkout',
-  '/prod/shop/replicas',
-  '/prod/shop/tls_verify',
-]
+const flag = '/prod/shop/new_checkout'
+const replicas = '/prod/shop/replicas'
+const tls = '/prod/shop/tls_verify'
 type Fields = Omit<ProposeFields, 'by'>
 
 function cluster(first: Record<string, Json> = {}) {
@@ -84,7 +82,8 @@ await t.test('a choice has the tier that it would have as a proposal', async (t)
 })
 
 await t.test('the paths of one choice are rated in each combination', async (t) => {
-  const [max, min] = ['/prod/shop/pool_max', '/prod/shop/pool_min']
+  const max = '/prod/shop/pool_max'
+  const min = '/prod/shop/pool_min'
   const { report, allowing } = cluster({ [max]: 12, [min]: 8 })
   t.match(report(allowing([range(max, 9, 14), range(min, 6, 11)])).findings[0], {
     message: `with the choice ${max}=9, ${min}=11`,

@@ -57,7 +57,8 @@ const cases: readonly (readonly [string, Omit<ProposeFields, 'by'>, string])[] =
   ['an agent as sponsor', { sponsor: 'agent' }, 'BODY_INVALID'],
 ]
 
-const [old, current] = [harnessAt(10), harnessAt(11)]
+const old = harnessAt(10)
+const current = harnessAt(11)
 for (const [name, fields, wanted] of cases) {
   const outcomes = [old, current].map((harness) =>
     outcome(harness.propose({ by: 'alice', ...fields })),

@@ -12,10 +12,8 @@ const leavesOf = (before: Json, after: Json): readonly string[] =>
   )
 
 void t.test('items are matched by their identity, wherever they are', (t) => {
-  const [a, b] = [
-    { host: 'a', size: 1 },
-    { host: 'b', size: 2 },
-  ]
+  const a = { host: 'a', size: 1 }
+  const b = { host: 'b', size: 2 }
   const { leaves, lists } = compared([a, b], [{ ...b, size: 3 }, a])
   t.match(leaves, [{ inside: '[0].size', item: 'b', before: 2, after: 3, record: { before: b } }])
   t.equal(leaves.length, 1)

@@ -13,11 +13,9 @@ const numbered = (count: number): string[] =>
   Array.from({ length: count }, (_, at) => `relay-${at}.example.org`)
 const row = (name: string, port: number, zone: string) => ({ name, port, zone })
 const rows = [row('ash', 7001, 'north'), row('elm', 7002, 'south'), row('oak', 7003, 'west')]
-const [shop, help, rest] = [
-  { prefix: '/shop/cart', backend: 'cart' },
-  { prefix: '/help', backend: 'help' },
-  { prefix: '/', backend: 'site' },
-]
+const shop = { prefix: '/shop/cart', backend: 'cart' }
+const help = { prefix: '/help', backend: 'help' }
+const rest = { prefix: '/', backend: 'site' }
 const ranked = (last: number): Json => [
   { priority: 10, cidr: '10.1.0.0/16', action: 'allow' },
   { priority: 20, cidr: '10.2.0.0/16', action: 'allow' },

@@ -239,7 +239,8 @@ export class Run {
 
   /** Returns what the state has at the paths where the model expects something else. */
   #unexplained(): Contents {
-    const [all, { writes }] = [this.#everything(), this.model.ledger]
+    const all = this.#everything()
+    const { writes } = this.model.ledger
     const paths = [...new Set([...Object.keys(all), ...writes.keys()])]
     return Object.fromEntries(
       paths

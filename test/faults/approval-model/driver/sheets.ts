@@ -21,7 +21,8 @@ const telling: Readonly<Record<Exclude<Difference['what'], 'value'>, RegExp>> = 
 
 /** `values` are those at the time of signing. */
 export async function sheetFor({ set, plan = {} }: Proposal, values: Contents): Promise<Sheet> {
-  let [diff, planned] = [diffOf(set, values), diffOf(plan, {})]
+  let diff = diffOf(set, values)
+  let planned = diffOf(plan, {})
   if (Object.keys({ ...values, ...set }).some(isLayout)) {
     planned = await withDelivery(planned, sourceOf(values), diff)
     diff = await withDelivery(diff, sourceOf(values))
@@ -56,7 +57,8 @@ export async function sheetFor({ set, plan = {} }: Proposal, values: Contents): 
 /** A file tells of a setting by a line that changes, and of a position by a line that is removed and added. */
 function showsInFile({ prefix, syntax, lines }: ShownFile, { what, setting }: Difference): boolean {
   const marked = (mark: string) => lines.filter((line) => line.mark === mark)
-  const [removed, added] = [marked('-'), marked('+')]
+  const removed = marked('-')
+  const added = marked('+')
   if (what === 'position') {
     const moves = added.some(({ path }) => removed.some((line) => line.path === path))
     return moves && `${setting.source}/`.startsWith(prefix)

@@ -79,7 +79,9 @@ export function randomScope(dice: Dice): readonly string[] {
 
 /** The change that `invite --reads` proposes. */
 export function invitationEdit(dice: Dice): Edit {
-  const [id, key, scope] = [scopedService, keyDocument(scopedService), randomScope(dice)]
+  const id = scopedService
+  const key = keyDocument(scopedService)
+  const scope = randomScope(dice)
   const member = { id, displayName: id, kind: 'service', status: 'active', scope }
   const service = { name: id, reads: scope, calls: [], recipient: recipients[0] }
   return {

@@ -114,7 +114,8 @@ export class Player {
   }
 
   #moves(): readonly Move[] {
-    const [dice, ledger] = [this.#dice, this.#ledger]
+    const dice = this.#dice
+    const ledger = this.#ledger
     const changes = [...ledger.changes.values()]
     const open = changes.filter(({ proposal }) => this.#run.isOpen(proposal.change))
     const active = changes.filter(
@@ -259,7 +260,8 @@ export class Player {
 
   /** These documents matter only if they are there early. */
   async #setUp(): Promise<void> {
-    const [dice, ledger] = [this.#dice, this.#ledger]
+    const dice = this.#dice
+    const ledger = this.#ledger
     if (dice.has('access')) await this.#propose(readersEdit(dice, ledger))
     if (
       dice.has('reports') ||
@@ -285,7 +287,8 @@ export class Player {
 
   /** Another service may be running nearby. */
   async #giveFirstValues(): Promise<void> {
-    const [dice, ledger] = [this.#dice, this.#ledger]
+    const dice = this.#dice
+    const ledger = this.#ledger
     const { scope = [] } = ledger.government.one('people', scopedService) ?? {}
     const isOwn = (path: string): boolean => matches(scope, path)
     const nearby = dice.sample(
@@ -298,7 +301,8 @@ export class Player {
   }
 
   async #changeAccess(): Promise<void> {
-    const [dice, ledger] = [this.#dice, this.#ledger]
+    const dice = this.#dice
+    const ledger = this.#ledger
     const isInvited = ledger.government.one('people', scopedService) !== undefined
     if (!isInvited && dice.chance(0.5)) return this.#invite()
     await this.#propose(
@@ -358,7 +362,8 @@ export class Player {
   }
 
   #values(kind: string, given?: readonly string[]): Draft {
-    const [dice, ledger] = [this.#dice, this.#ledger]
+    const dice = this.#dice
+    const ledger = this.#ledger
     const paths =
       given ??
       dice.sample(

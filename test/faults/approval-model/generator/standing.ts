@@ -25,7 +25,9 @@ export class StandingMoves {
   }
 
   list(): readonly Move[] {
-    const [dice, ledger, actions] = [this.#dice, this.#ledger, this.#actions]
+    const dice = this.#dice
+    const ledger = this.#ledger
+    const actions = this.#actions
     const changes = [...ledger.changes.values()].filter(({ activated }) => activated)
     const approvals = changes.flatMap(({ grants }) => grants ?? [])
     const running = changes.filter(
@@ -82,7 +84,9 @@ export class StandingMoves {
   }
 
   #use(approval: Approval): Draft {
-    const [dice, { government }, { terms }] = [this.#dice, this.#ledger, approval]
+    const dice = this.#dice
+    const { government } = this.#ledger
+    const { terms } = approval
     const by = dice.pick([
       ...terms.people,
       ...humans.filter((id) => isNamed(government, terms, id)),
@@ -100,7 +104,8 @@ export class StandingMoves {
   }
 
   #misuse(approval: Approval): Draft {
-    const [dice, ledger] = [this.#dice, this.#ledger]
+    const dice = this.#dice
+    const ledger = this.#ledger
     const use = this.#use(approval)
     const flaw = dice.weighted<Partial<Draft>>([
       [10, { set: nearMiss(dice, ledger, use.set) }],
@@ -120,7 +125,9 @@ export class StandingMoves {
 
   /** A change of its paths goes wrong, somebody uses the approval, that change is rolled back, and the switch may end. */
   async #switchInTrouble(approval: Approval): Promise<void> {
-    const [dice, ledger, actions] = [this.#dice, this.#ledger, this.#actions]
+    const dice = this.#dice
+    const ledger = this.#ledger
+    const actions = this.#actions
     if (approval.terms.choices === undefined) return
     const use = this.#use(approval)
     const paths = [...Object.keys(use.set), ...dice.some(dice.paths).slice(0, 1)]

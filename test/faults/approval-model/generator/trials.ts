@@ -39,7 +39,8 @@ export class TrialMoves {
   }
 
   list(): readonly Move[] {
-    const [dice, actions] = [this.#dice, this.#actions]
+    const dice = this.#dice
+    const actions = this.#actions
     if (!dice.has('trials')) return []
     const open = [...this.#ledger.changes.keys()].filter((one) => this.#run.isOpen(one))
     const service = dice.pick(tryingServices)

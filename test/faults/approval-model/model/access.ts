@@ -51,7 +51,8 @@ function* findRights({ ledger, government: before, written }: Case): Iterable<st
     if (top === 'deployments' && content !== null) yield `${path} is approved`
     if (top !== 'sys') continue
     if (folder === 'standing' && content !== null) {
-      const [old, now] = [before.one(folder, name), after.one(folder, name)]
+      const old = before.one(folder, name)
+      const now = after.one(folder, name)
       const isRenewal = old && old.until > ledger.now && isSame(old, { ...now, until: old.until })
       if (!isRenewal) yield `${path} lets one person choose`
     }

@@ -76,7 +76,8 @@ async function compare(
   written: Contents,
 ): Promise<Difference[]> {
   const after = { ...before, ...written }
-  const [was, is] = [byName(await readers.settings(before)), byName(await readers.settings(after))]
+  const was = byName(await readers.settings(before))
+  const is = byName(await readers.settings(after))
   const differences: Difference[] = []
   for (const [name, setting] of new Map([...was, ...is])) {
     if (isSame(was.get(name)?.value, is.get(name)?.value)) continue
@@ -87,7 +88,8 @@ async function compare(
     differences.push({ what, setting })
   }
   // A position is relative to the settings that stay.
-  const [old, now] = [byName(await readers.file(before)), byName(await readers.file(after))]
+  const old = byName(await readers.file(before))
+  const now = byName(await readers.file(after))
   const oldOrder = [...old.keys()].filter((name) => now.has(name))
   for (const [at, [name, setting]] of [...now].filter(([one]) => old.has(one)).entries()) {
     if (oldOrder[at] !== name) differences.push({ what: 'position', setting })
@@ -106,7 +108,8 @@ function jumpsAhead(setting: Setting, old: readonly Setting[], now: readonly Set
     old.some((one) => isSame(one.names.slice(0, names.length), names))
   return now.slice(now.indexOf(setting) + 1).some(({ names }) => {
     const depth = names.findIndex((name, at) => name !== setting.names[at]) + 1
-    const [own, other] = [setting.names.slice(0, depth), names.slice(0, depth)]
+    const own = setting.names.slice(0, depth)
+    const other = names.slice(0, depth)
     return !isOld(own) && isOld(other) && other.join() < own.join()
   })
 }

@@ -227,7 +227,8 @@ export class Ledger {
 
   /** One view, or two while a rollout divides the readers. */
   views(): readonly Contents[] {
-    const [first, last] = [this.values('first'), this.values('last')]
+    const first = this.values('first')
+    const last = this.values('last')
     return isSame(first, last) ? [first] : [first, last]
   }
 

@@ -80,7 +80,8 @@ export class Model {
 
   /** Readers have what the checked deeds wrote and nothing else. A named replica moves only with a deed. */
   compare({ deeds }: Entry, got: Readonly<Record<'first' | 'last' | 'unit', Contents>>): void {
-    const [first, last] = [this.ledger.values('first'), this.ledger.values('last')]
+    const first = this.ledger.values('first')
+    const last = this.ledger.values('last')
     for (const path of Object.keys({ ...first, ...last, ...got.first, ...got.last, ...got.unit })) {
       const allowed = deeds.some(({ written }) => path in written) ? [first, last] : [this.#replica]
       const isRight =

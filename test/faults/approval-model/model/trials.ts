@@ -17,7 +17,8 @@ export function reaches(
   { proposal: { set } }: Change,
   service: string,
 ): boolean {
-  const [scope, terms] = [scopeOf(government, service), standingIn(set)]
+  const scope = scopeOf(government, service)
+  const terms = standingIn(set)
   return (terms?.choices ? pathsOf(terms) : Object.keys(set)).some(
     (path) => matches(scope, path) || scope.some((glob) => isLayoutOver(path, glob)),
   )

@@ -2,7 +2,8 @@ import t from 'tap'
 import { sha256OfText } from '../../../../src/core/signing/hash.js'
 import { findLeaks } from './compare.js'
 
-const [salt, otherSalt] = [sha256OfText('one'), sha256OfText('other')]
+const salt = sha256OfText('one')
+const otherSalt = sha256OfText('other')
 
 function leaksOf(answer: (value: string, salt: string) => unknown): readonly string[] {
   const answers = [answer('37', salt), answer('40', salt), answer('37', otherSalt)] as const

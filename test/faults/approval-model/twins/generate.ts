@@ -135,7 +135,9 @@ export class Player {
   }
 
   async #inviteService(): Promise<void> {
-    const [id, key, scope] = [scopedService, keyDocument(scopedService), ['/prod/shop/**']]
+    const id = scopedService
+    const key = keyDocument(scopedService)
+    const scope = ['/prod/shop/**']
     const set = {
       ...document(`keys/${key.keyId}`, key),
       ...document(`people/${id}`, {

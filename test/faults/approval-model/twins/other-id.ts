@@ -34,7 +34,8 @@ function replicasReached(founding: Founding, change: number, share: number): str
 }
 
 export function* checkOtherId(random: SeededRandom, founding: Founding): Objections {
-  const [change, share] = [random.int(1, 1000), random.int(10, 90)]
+  const change = random.int(1, 1000)
+  const share = random.int(10, 90)
   if (replicasReached(founding, change, share) !== replicasReached(founding, change + 1, share))
     yield ['the id picks the units of a stage', `#${change} and #${change + 1} differ at ${share}%`]
 }

@@ -39,7 +39,8 @@ if (chosen.length === 0) failWithUsage()
 
 const seeds = JSON.parse(readFileSync(seedsFile, 'utf8')) as Record<string, number>
 const sandbox = Sandbox.create(process.cwd(), folders)
-let [found, moved] = [0, 0]
+let found = 0
+let moved = 0
 for (const mutant of chosen) {
   const { name, family } = mutant
   try {

@@ -43,7 +43,8 @@ await t.test('the nodes change under load and faults', onlyThorough, async (t) =
 })
 
 await t.test('members are replaced while machines die for good, and logs are short', async (t) => {
-  let [memberships, lost] = [0, 0]
+  let memberships = 0
+  let lost = 0
   for (const seed of [2, 7, 12, 32]) {
     t.ok(clusterOptionsFromSeed(seed).attrition, `seed ${seed} is drawn for it`)
     const report = await simulateCluster(seed, { faultyMs: 10_000 })

@@ -59,7 +59,8 @@ function measureDegraded(ailment: Degradation, { seeds, seed }: Arguments) {
     Array.from({ length: seeds }, (_, at) =>
       simulateHealth({ seed: seed + at, ailment, lastsMs: degradedRunMs, acts }),
     )
-  const [watched, unwatched] = [runs(true), runs(false)]
+  const watched = runs(true)
+  const unwatched = runs(false)
   const left = watched.flatMap(({ leftAfterMs }) => leftAfterMs ?? [])
   const isolated = watched.flatMap(({ isolatedAfterMs }) => isolatedAfterMs ?? [])
   return {

@@ -110,7 +110,9 @@ export class SimProgram implements Program {
   }
 
   async apply({ values, fallback, reason }: ProgramStep): Promise<'taken' | 'later' | Rejection> {
-    const [behaviour, process, settings] = [this.#behaviour, this.#process, settingsOf(values)]
+    const behaviour = this.#behaviour
+    const process = this.#process
+    const settings = settingsOf(values)
     const { kind, switchMs } = behaviour
     if (this.#isStopping || !process.survives()) return 'later'
     if (areSame(settings, this.loading?.settings) && !this.#isSpent) return 'taken'
@@ -234,7 +236,8 @@ export class SimProgram implements Program {
   }
 
   #load(settings: Settings): void {
-    const [behaviour, process] = [this.#behaviour, this.#process]
+    const behaviour = this.#behaviour
+    const process = this.#process
     const { startMs, failsAfterMs } = behaviour
     if (settings.size === 0) {
       this.running = this.#problem = undefined

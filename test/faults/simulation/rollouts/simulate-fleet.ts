@@ -148,7 +148,8 @@ class Run {
   #planChurn(): void {
     const { churn, size } = this.#scenario
     const { clock } = this.#cluster
-    const [fleet, random] = [this.#fleet, this.#random]
+    const fleet = this.#fleet
+    const random = this.#random
     const beginMs = activationMs + random.int(0, 25_000)
     const scale = (by: number) => (): void => {
       for (let count = 0; count < by; count++) fleet.add(clock.nowMs)

@@ -171,7 +171,8 @@ await t.test(
       [level, 14],
       ['/sys/readers/app', readersOf('/prod/app/x/**')],
     ])
-    const [early, late] = [{ order: { '': ['y', 'x'] } }, { order: { '': ['z', 'x'] } }]
+    const early = { order: { '': ['y', 'x'] } }
+    const late = { order: { '': ['z', 'x'] } }
     const writes: readonly (readonly [string, Json])[] = [
       [layoutPath, early],
       [level, 15],

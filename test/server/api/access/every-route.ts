@@ -370,7 +370,8 @@ export function leakIn(text: string, word: RegExp): string | undefined {
 }
 
 export async function testThatNoneIsForgotten(subjects: Subjects): Promise<void> {
-  const [routes, methods] = [routesFor(subjects), methodsFor(subjects)]
+  const routes = routesFor(subjects)
+  const methods = methodsFor(subjects)
   await t.test('every route and method that a server has is called below', async (t) => {
     t.same([...routesServed].sort(), Object.keys({ ...routes.telling, ...routes.others }).sort())
     // Peers need the certificate of a node. Health and reflection know nothing of the state.

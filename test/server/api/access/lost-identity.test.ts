@@ -119,7 +119,8 @@ for (const { name, path, fields, why } of ways) {
     await t.rejects(nobody.get('/prod/secret/a'), { code: 'TOKEN_NEEDED' })
 
     for (const url of ['/prod/open', '/prod/secret/a', '/prod/', '/']) {
-      const [mine, anybodys] = [await get(url, readAs('alice')), await get(url)]
+      const mine = await get(url, readAs('alice'))
+      const anybodys = await get(url)
       t.equal(mine.statusCode, anybodys.statusCode, url)
       if (mine.statusCode === 200) t.equal(mine.body, anybodys.body, url)
       t.match(mine.headers['countersign-reader'], /^nobody; /)

@@ -82,7 +82,8 @@ export async function serveClusterWith(
       {},
     ),
   })
-  const [alice, agent] = [await readerOf('alice'), await readerOf('agent')]
+  const alice = await readerOf('alice')
+  const agent = await readerOf('agent')
   const client = connect({
     addresses: [node.clientAddress],
     ca,

@@ -57,7 +57,8 @@ await t.test('a condition must last without a break', async (t) => {
     ['lagging', 3, { raft: { ...fake.raft, lastIndex: 50_000 as LogIndex } }],
   ]
   for (const [kind, after, own] of cases) {
-    const [at, bad] = [watch(), { status: { ...status, ...own } }]
+    const at = watch()
+    const bad = { status: { ...status, ...own } }
     t.same(
       [at(0, bad), at(after - 1, bad), at(after, bad), at(40, {}), at(41, bad)],
       ['', '', kind, '', ''],
@@ -67,7 +68,8 @@ await t.test('a condition must last without a break', async (t) => {
 
 await t.test('a loss is shown for a while, and a webhook that is gone for good', async (t) => {
   const webhook = { name: 'chat', waiting: 0, taken: 0, failed: 9, givenUp: 1, isGone: false }
-  const [at, lost] = [watch(), { webhooks: [webhook], logLinesLost: 3 }]
+  const at = watch()
+  const lost = { webhooks: [webhook], logLinesLost: 3 }
   t.same([at(0, lost), at(10, lost), at(60, lost)], ['webhook,log-lines-lost', 'webhook', ''])
   t.equal(at(600, { webhooks: [{ ...webhook, isGone: true }] }), 'webhook')
 })

@@ -131,7 +131,8 @@ await t.test('HEAD is GET without a body, and never a stream', async (t) => {
   const lasting = (answer: Response) =>
     [...answer.headers].filter(([name]) => !['date', 'connection', 'keep-alive'].includes(name))
   for (const path of ['/config/prod/x/a', '/config/prod/x/', '/config/prod/none']) {
-    const [short, whole] = [await head(path), await on.get(path)]
+    const short = await head(path)
+    const whole = await on.get(path)
     t.equal(await short.text(), '')
     t.same([short.status, lasting(short)], [whole.status, lasting(whole)], path)
   }

@@ -49,7 +49,9 @@ await t.test("the sender is the ingress's entry, whatever the caller writes", as
     onPagePort.add(request.raw)
     return senderOf(request)
   }
-  const [written, caller, balancer] = ['198.51.100.1', '192.0.2.7', '203.0.113.9']
+  const written = '198.51.100.1'
+  const caller = '192.0.2.7'
+  const balancer = '203.0.113.9'
   for (const google of ['35.191.10.20', '130.211.3.255', '::ffff:35.191.0.1']) {
     t.equal(sender(google, `${caller},${balancer}`), caller)
     t.equal(sender(google, `${written},${caller},${balancer}`), caller)

@@ -64,7 +64,8 @@ function setUp() {
 await t.test('only a valid invitation by a person who may propose opens the mailbox', async (t) => {
   const { mailbox, invite, request } = setUp()
   const invitation = await invite('alice')
-  const [real, other] = [await request(invitation), await request(invitation)]
+  const real = await request(invitation)
+  const other = await request(invitation)
   const cases: readonly (readonly [string, unknown])[] = [
     ['BODY_INVALID', null],
     ['UNKNOWN_KEY', await request(await invite('stranger'))],
@@ -143,7 +144,8 @@ await t.test('two keys for the sealed values of a service contest each other', a
   const invitation = await invite('alice', { adds: 'recipient', id: 'shop' })
   const handIn = (recipient: string) => mailbox.handIn(signRequest(invitation, { recipient }))
   t.throws(() => handIn('age1nothing'), { code: 'BODY_INVALID' })
-  const [{ recipient }, thief] = [await generateIdentity(), await generateIdentity()]
+  const { recipient } = await generateIdentity()
+  const thief = await generateIdentity()
   handIn(thief.recipient)
   t.same(handIn(recipient).rivals, [recipientCode(thief.recipient)])
   t.match(await mailbox.list({}), [{ isContested: true }, { isContested: true }])
@@ -173,10 +175,8 @@ await t.test('a withdrawal drops the requests, and lasts as long as the invitati
 
 await t.test('only a person who could have invited can withdraw', async (t) => {
   const { harness, mailbox, invite } = setUp()
-  const [terms, ofDave] = [
-    signedTermsOf(await invite('alice')),
-    signedTermsOf(await invite('dave')),
-  ]
+  const terms = signedTermsOf(await invite('alice'))
+  const ofDave = signedTermsOf(await invite('dave'))
   const key = keyOf('dave', { status: 'revoked' })
   harness.carry({ by: 'alice', set: { [`/sys/keys/${key.keyId}`]: json(key) } }, ['bob', 'carol'])
   const real = await signWithdrawal(ofDave, signerOf('bob'))

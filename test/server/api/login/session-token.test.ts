@@ -4,7 +4,8 @@ import { generateSigner } from '../../../../src/core/signing/key-file.js'
 import { openSession, signSession } from '../../../../src/server/api/login/session-token.js'
 
 await t.test('a session that was in use ends with the key of its node', (t) => {
-  const [own, other] = [generateSigner(), generateSigner()]
+  const own = generateSigner()
+  const other = generateSigner()
   const login = { issuer: 'https://login.example.com', clientId: 'countersign', groups: [] }
   const body = { clusterId: 'c', node: 'node-1', notAfter: 1, email: 'dana@example.com', login }
   const token = signSession(body, own)

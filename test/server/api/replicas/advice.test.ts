@@ -26,7 +26,8 @@ function failing(fields: Parameters<typeof rule>[2] = watched) {
   const { reads } = harness.machine
   scene.rules(rule('all', ['**'], fields))
   scene.set({ a: 0, b: 0 })
-  const [suspect, changeId] = [scene.set({ a: 1 }), scene.set({ b: 1 })]
+  const suspect = scene.set({ a: 1 })
+  const changeId = scene.set({ b: 1 })
   harness.tick()
   const units = [
     replica('u', {

@@ -70,7 +70,8 @@ function twoNodes(aheadMs: Readonly<Record<string, number>> = {}) {
         send: (to, passed) => listeners.get(to)?.(id, passed) === undefined,
       },
     })
-  const [a, b] = [start('a', 'b'), start('b', 'a')]
+  const a = start('a', 'b')
+  const b = start('b', 'a')
   async function tick(): Promise<void> {
     nowMs += 250
     for (const one of [a, b]) await one.tick()
@@ -115,7 +116,8 @@ await t.test('every node hears a signed report, and counts it for the change', a
   const units = [replica('good'), replica('bad', { revision: revision - 1, problem })]
   await (await clientOf(t, a)).report(signed('bob', { units }))
   await until(() => atOnce(b.units()).length === 2)
-  const [alice, bob] = [await clientOf(t, b, 'alice'), await clientOf(t, b, 'bob')]
+  const alice = await clientOf(t, b, 'alice')
+  const bob = await clientOf(t, b, 'bob')
   const { value } = await alice.adoption({ paths: ['/prod/a', '/prod/none'] }, { local: true })
   t.match(value, [
     { changeId, units: 2, applied: 1, stragglers: [{ unit: 'bad', why: problem.why }] },

@@ -74,11 +74,9 @@ await t.test('each person is asked for what only they can move on', async (t) =>
   harness.propose({ ...emergency({ '/prod/fire': 1 }), title: 'fire' })
   harness.tick()
   const toRatify = [harness.change(ratified).title, 'ratification', 'reverts']
-  const [short, planned, toActivate] = [
-    ['short', 'approval', 'expires'],
-    ['planned', 'approval', 'opens'],
-    ['manual', 'activation', 'closes'],
-  ]
+  const short = ['short', 'approval', 'expires']
+  const planned = ['planned', 'approval', 'opens']
+  const toActivate = ['manual', 'activation', 'closes']
   t.strictSame(await own('bob'), [
     ['fire', 'approval', 'expires'],
     short,
@@ -324,10 +322,8 @@ await t.test(
       (await get<DeploymentsAnswer>(`/deployments${query}`)).deployments.map(
         ({ target, state, author }) => [target, state, author],
       )
-    const [restored, revoked] = [
-      ['prod', 'active', null],
-      ['prod', 'revoked', 'alice'],
-    ]
+    const restored = ['prod', 'active', null]
+    const revoked = ['prod', 'revoked', 'alice']
     t.strictSame(await listed(''), [restored, ['production', 'active', 'alice'], revoked])
     t.strictSame(await listed('?target=prod'), [restored, revoked])
     t.match(await get('/deployments', { via: 'proxy' }), { error: { code: 'CALLER_REFUSED' } })
@@ -354,7 +350,8 @@ await t.test('a paused rollout is listed for who can resume it, unless it is hid
 
 await t.test('/standing lists a temporary change only for its readers', async (t) => {
   const harness = routineHarness()
-  const [shop, vault] = [new RoutineScene(harness, 'shop'), new RoutineScene(harness, 'vault')]
+  const shop = new RoutineScene(harness, 'shop')
+  const vault = new RoutineScene(harness, 'vault')
   vault.readers('**', 'alice', 'bob', 'carol')
   shop.allow()
   shop.use({ a: 2 }, { lasts: '1h' })

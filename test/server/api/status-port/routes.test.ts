@@ -408,7 +408,8 @@ await t.test('the code of the page is compressed for a browser that accepts it',
   const { server } = setup(t)
   const get = (encoding: string) =>
     server.inject({ url: '/page/main.css', headers: { 'accept-encoding': encoding } })
-  const [packed, plain] = [await get('gzip, br'), await get('br, gzip;q=0')]
+  const packed = await get('gzip, br')
+  const plain = await get('br, gzip;q=0')
   t.match(packed.headers, { 'content-encoding': 'gzip', vary: 'accept-encoding' })
   t.equal(plain.headers['content-encoding'], undefined)
   t.equal(gunzipSync(packed.rawPayload).toString(), plain.body)

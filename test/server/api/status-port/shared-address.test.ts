@@ -26,7 +26,8 @@ async function namesAt(port: number | undefined): Promise<string> {
   return subjectaltname
 }
 
-const [first, second] = [await certificateOf('node-1'), await certificateOf('node-2')]
+const first = await certificateOf('node-1')
+const second = await certificateOf('node-2')
 const listen = '127.0.0.1:0'
 
 await t.test('a new certificate is taken once its key is there too', async (t) => {

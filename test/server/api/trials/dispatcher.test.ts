@@ -276,10 +276,8 @@ await t.test(
   async (t) => {
     const leader = startNode()
     let leads = false
-    const [next, other] = [
-      startNode(leader.scene, () => leads),
-      startNode(leader.scene, () => false),
-    ]
+    const next = startNode(leader.scene, () => leads)
+    const other = startNode(leader.scene, () => false)
     const changeId = leader.scene.open({ 'shop/a': 1 })
     await leader.ask('a')
     const news = leader.dispatcher.tick()

@@ -84,7 +84,8 @@ await t.test('what the thread finds is what the analyses find here', async (t) =
 })
 
 await t.test('a report does not depend on what was analysed before', (t) => {
-  const [sender, listener] = [new SubjectSender(), new SubjectReceiver()]
+  const sender = new SubjectSender()
+  const listener = new SubjectReceiver()
   const path = fc.integer({ min: 0, max: 7 }).map((n) => `/prod/api/${names[n] ?? ''}`)
   const value = fc.oneof(fc.integer({ max: 70_000 }), fc.boolean(), fc.constantFrom('on', 'slow'))
   const edits = fc.uniqueArray(fc.tuple(path, value), { selector: ([at]) => at, maxLength: 6 })
@@ -119,7 +120,8 @@ await t.test('a report does not depend on what was analysed before', (t) => {
 })
 
 await t.test('threads begin anew once too much was told', (t) => {
-  const [sender, listener] = [new DeltaSender<Json>(() => 10, 25), new DeltaReceiver<Json>()]
+  const sender = new DeltaSender<Json>(() => 10, 25)
+  const listener = new DeltaReceiver<Json>()
   const numbersOf = (things: Named<Json>): readonly number[] => {
     const told = [...sender.send(things)]
     for (const delta of told) listener.receive(delta)

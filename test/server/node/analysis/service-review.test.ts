@@ -42,7 +42,8 @@ import { approvalOf, listed } from '../../../support/choices.js'
 
 type Fields = Omit<ProposeFields, 'by'>
 
-const [own, other] = [await generateIdentity(), await generateIdentity()]
+const own = await generateIdentity()
+const other = await generateIdentity()
 const shop = { name: 'shop', recipient: own.recipient }
 const described = { ...shop, reads: ['/prod/shop/**'], calls: [] }
 const exec: ReadMode = { kind: 'environment', hasIdentity: true }
@@ -122,12 +123,10 @@ function cluster(mode?: ReadMode, prod: Partial<Rule> = {}, level = 15) {
 const stops = 'High risk: shop could not start with this: '
 
 await t.test('values are tried as the service reads them', async (t) => {
-  const [env, yaml, toml, code] = [
-    cluster(exec),
-    cluster(files('/prod/shop/', 'yaml')),
-    cluster(files('/prod/shop/', 'text-or-toml')),
-    cluster(library),
-  ]
+  const env = cluster(exec)
+  const yaml = cluster(files('/prod/shop/', 'yaml'))
+  const toml = cluster(files('/prod/shop/', 'text-or-toml'))
+  const code = cluster(library)
   for (const values of [
     { a: null },
     { '3D': 1 },
@@ -147,14 +146,12 @@ await t.test('values are tried as the service reads them', async (t) => {
 })
 
 await t.test('a file without the flags need not be able to hold them', async (t) => {
-  const [alone, beside] = [
-    cluster(files('/prod/shop/', 'text-or-toml')),
-    cluster({
-      kind: 'files',
-      hasIdentity: true,
-      inputs: [{ from: '/prod/shop/', as: 'text-or-toml', omitsFlags: true }],
-    }),
-  ]
+  const alone = cluster(files('/prod/shop/', 'text-or-toml'))
+  const beside = cluster({
+    kind: 'files',
+    hasIdentity: true,
+    inputs: [{ from: '/prod/shop/', as: 'text-or-toml', omitsFlags: true }],
+  })
   t.match(await alone.said(put({ 'flags/a': [null] })), stops)
   t.equal(await beside.said(put({ 'flags/a': [null] })), '')
   t.match(await beside.said(put({ a: null })), stops)
@@ -328,12 +325,10 @@ await t.test('a restricted name is neither shown nor can it be guessed', async (
 
 await t.test('only the word of a service raises the tier', async (t) => {
   const bad = put({ a: null })
-  const [unknown, watched, human, relayed] = [
-    cluster(),
-    cluster(library),
-    cluster(library),
-    cluster(library),
-  ]
+  const unknown = cluster()
+  const watched = cluster(library)
+  const human = cluster(library)
+  const relayed = cluster(library)
   watched.watching.push({ prefix: '/prod/', mode: { kind: 'environment', hasIdentity: false } })
   human.hear(exec, 'bob')
   relayed.hear(exec, 'analyser', '/prod/shop/', { relays: 1 })

@@ -33,7 +33,8 @@ import { joiningShop } from '../../../support/state-machine/scoped-services.js'
 
 type Fields = Omit<ProposeFields, 'by'>
 
-const [own, shared] = ['/prod/shop/', '/prod/shared/']
+const own = '/prod/shop/'
+const shared = '/prod/shared/'
 const both = [own, shared]
 const { recipient } = await generateIdentity()
 const exec: ReadMode = { kind: 'environment', hasIdentity: true }
@@ -215,7 +216,8 @@ await t.test('a restricted name or value does not show', async (t) => {
   carry(set({ 'shop/vault/merger': 1 }))
   const readers = { paths: [`${own}vault/**`], people: ['alice'], groups: [] }
   carry({ kind: 'policy', set: { '/sys/readers/vault': readers } })
-  const [right, wrong] = [set({ 'shared/vault/merger': 1 }), set({ 'shared/vault/merger': 2 })]
+  const right = set({ 'shared/vault/merger': 1 })
+  const wrong = set({ 'shared/vault/merger': 2 })
   t.match(await said(wrong), /^High risk: [^/]* restricted path[^/]*$/)
   t.equal(await said(right), await said(wrong))
   t.match(await said(wrong, 'bob'), /^Its author may not read all prefixes of shop/)

@@ -7,7 +7,9 @@ import type { ProposeInput } from '../../../../src/client/api/messages.js'
 import { findSuspects } from '../../../../src/server/node/engine/plain-secrets.js'
 import { command, InProcessCluster } from '../../../support/in-process-cluster.js'
 
-const [path, old, secret] = ['/prod/db/password', 'an-older-0ne', 'Zk3-uW8p-r41Tq']
+const path = '/prod/db/password'
+const old = 'an-older-0ne'
+const secret = 'Zk3-uW8p-r41Tq'
 const logged: string[] = []
 const appended: string[] = []
 const cluster = new InProcessCluster({

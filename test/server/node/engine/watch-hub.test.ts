@@ -35,7 +35,8 @@ function fixture(
 } {
   const applied: WrittenBatch[] = []
   let deferred: (() => void)[] = []
-  let [steps, gathered] = [0, 0]
+  let steps = 0
+  let gathered = 0
   const hub = new WatchHub({
     *catchUp(after, prefixes, reader) {
       for (let from = after; ;) {

@@ -60,7 +60,8 @@ function opened(title = 'Wait longer') {
   const { changeId } = harness.propose({ by: 'alice', title, set: { '/prod/timeout_ms': 2500 } })
   harness.tick()
   const comment = (person: string, text: string, where: { path?: string } = {}): void => {
-    const [{ clusterId }, signer] = [harness, signerOf(person)]
+    const { clusterId } = harness
+    const signer = signerOf(person)
     const head = { clusterId, person, keyId: signer.keyId, notAfter: harness.now + day }
     const composed = composeComment({
       ...head,
@@ -340,10 +341,8 @@ await t.test("users' text stays text in every format", async (t) => {
       })
       const notification = last('change.commented')
       for (const [chat, { bodyOf }] of hooks) {
-        const [shown, expected] = [
-          readChat(chat, bodyOf(notification)),
-          readChat(chat, bodyOf(plain)),
-        ]
+        const shown = readChat(chat, bodyOf(notification))
+        const expected = readChat(chat, bodyOf(plain))
         assert.deepEqual({ ...shown, text: '' }, { ...expected, text: '' })
         assert.equal(shown.text.split('\n').length, expected.text.split('\n').length)
         assert.doesNotMatch(shown.text, /[^\P{Cc}\n]|[\u202a-\u202e\u2066-\u2069\u2028\u2029]/u)

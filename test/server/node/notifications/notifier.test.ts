@@ -205,7 +205,8 @@ await t.test(
     const hook = await receiver((_, response) => ok(response))
     const harness = watchedHarness()
     rolledBack(harness)
-    const [old, next] = [new Told(harness, hook), new Told(harness, hook)]
+    const old = new Told(harness, hook)
+    const next = new Told(harness, hook)
     next.role = 'follower'
     await old.until(() => old.facts?.taken === 1)
     next.clock.pass(minute)
@@ -281,7 +282,8 @@ await t.test('a restart of all nodes repeats no notice', async (t) => {
   const harness = new AuditHarness({ humans: ['alice', 'bob', 'carol'] })
   harness.tick(minute)
   const folder = t.testdir()
-  let [saves, events] = [0, 0]
+  let saves = 0
+  let events = 0
   const restartAfterChange = async (): Promise<Told> => {
     const { changeId } = harness.propose({ by: 'alice', set: { [`/prod/n${++events}`]: 1 } })
     for (const by of ['bob', 'carol']) harness.approve(by, changeId)
@@ -647,10 +649,8 @@ await t.test('the author hears in time that a change will expire, and how it end
 
 await t.test('a check that fails or stays away is announced, without its text', async (t) => {
   const harness = checkedHarness()
-  const [failed, waiting] = [
-    approved(harness, { '/prod/a': 1 }),
-    approved(harness, { '/prod/b': 1 }),
-  ]
+  const failed = approved(harness, { '/prod/a': 1 })
+  const waiting = approved(harness, { '/prod/b': 1 })
   check(harness, failed, 'fail', { text: 'a secret value' })
   const hook = await receiver((_, response) => ok(response))
   const told = new Told(harness, hook, ['check.failed', 'check.overdue'])
@@ -674,7 +674,8 @@ await t.test('a check that fails or stays away is announced, without its text', 
 await t.test(
   'a request for approval waits ten seconds for a trial that does not end',
   async (t) => {
-    const [harness, hook] = [watchedHarness(), await receiver((_, response) => ok(response))]
+    const harness = watchedHarness()
+    const hook = await receiver((_, response) => ok(response))
     const told = new Told(harness, hook, ['approval.wanted'])
     // Log time lags, and must not shorten the wait.
     told.clock.skewMs += 9 * second
@@ -695,10 +696,8 @@ await t.test('the manual has an example of each event, with the fields that it h
   t.ok(fieldsTold.size > 10)
   for (const [type, fields] of fieldsTold) {
     const own = Object.keys(shown[type] ?? {})
-    const [head, links] = [
-      ['clusterId', 'clusterName', 'index'],
-      ['link', 'command'],
-    ]
+    const head = ['clusterId', 'clusterName', 'index']
+    const links = ['link', 'command']
     const facts = ['difference', 'comment', 'risk', 'needed', 'to', 'channels']
     const all = type.startsWith('node.')
       ? [...head, ...own, ...links]

@@ -77,7 +77,8 @@ class StoredMachine {
   async take(turn: string, whole: Machine): Promise<void> {
     if (turn === 'gather') return
     await this.#underWay()
-    const [derived, applied] = [this.machine.unsaved(), this.#applied]
+    const derived = this.machine.unsaved()
+    const applied = this.#applied
     const writes = [...this.#gathered.splice(0), ...derived.writes]
     this.#underWay = async () => {
       this.#underWay = () => Promise.resolve()
@@ -147,7 +148,8 @@ async function compare(history: History, turns: readonly string[]): Promise<void
   // The answers cover all earlier entries, so a fixed distance would take quadratic time.
   const answersEvery = Math.max(25, Math.ceil(history.log.length / 8))
   for (const [at, command] of history.log.entries()) {
-    const [own, other] = [stored.apply(at + 1, command), applyTo(whole, at + 1, command)]
+    const own = stored.apply(at + 1, command)
+    const other = applyTo(whole, at + 1, command)
     assert.equal(own.digest, other.digest)
     assert.deepEqual(plain([own.result, own.events]), plain([other.result, other.events]))
     await stored.take(turns[at % turns.length] ?? '', whole)

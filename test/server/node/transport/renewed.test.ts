@@ -14,7 +14,9 @@ class Renewable implements CertificateIdentity {
   key: string
 
   constructor({ ca, certificate, key }: CertificateIdentity) {
-    ;[this.ca, this.certificate, this.key] = [ca, certificate, key]
+    this.ca = ca
+    this.certificate = certificate
+    this.key = key
   }
 
   readonly onRenewed = (listener: () => void): (() => void) => {

@@ -15,12 +15,11 @@ await t.test('one process that dials again is no copy', (t) => {
 })
 
 await t.test('all listeners find the same one younger, whatever their clocks say', (t) => {
-  const [elder, younger] = [
-    { id: 'b', attempt: 1, ageMs: 5000 },
-    { id: 'a', attempt: 1, ageMs: 100 },
-  ]
+  const elder = { id: 'b', attempt: 1, ageMs: 5000 }
+  const younger = { id: 'a', attempt: 1, ageMs: 100 }
   for (const nowMs of [0, 77, 1e9]) {
-    const [one, other] = [knownRun(elder, nowMs), knownRun(younger, nowMs + 20)]
+    const one = knownRun(elder, nowMs)
+    const other = knownRun(younger, nowMs + 20)
     t.ok(isYounger(other, one))
     t.notOk(isYounger(one, other), 'also when it comes second')
   }

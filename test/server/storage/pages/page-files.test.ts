@@ -244,7 +244,8 @@ await t.test('an index file that does not fit the listings is made again from th
 
 await t.test('a damaged index file is made again, or found by the scrub', async (t) => {
   const folder = t.testdir()
-  const [older, base] = [join(folder, 'older'), join(folder, 'base')]
+  const older = join(folder, 'older')
+  const base = join(folder, 'base')
   for (const [directory, last] of [
     [older, 6],
     [base, 12],
@@ -315,7 +316,8 @@ await t.test('a start checks the sizes of the files that the index covers', asyn
 
 await t.test('a damaged page file is found, and the next start drops the pages', async (t) => {
   const folder = t.testdir()
-  const [older, base] = [join(folder, 'older'), join(folder, 'base')]
+  const older = join(folder, 'older')
+  const base = join(folder, 'base')
   for (const [directory, last] of [
     [older, 2],
     [base, 5],

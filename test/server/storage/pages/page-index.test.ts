@@ -27,7 +27,8 @@ await t.test('the index answers as a map does, while it grows and forgets', asyn
     assert.deepEqual(await index.within(99_000, 151_000), new Map(within))
   }
   for (let n = 1; n <= 160_000; n += 1) {
-    const [id, length] = [idOf(n * 7), n % 11 === 0 ? 0 : 1 + (n % 900)]
+    const id = idOf(n * 7)
+    const length = n % 11 === 0 ? 0 : 1 + (n % 900)
     index.set(id, n, length)
     if (length === 0) model.delete(id)
     else model.set(id, { position: n, length })
@@ -77,7 +78,8 @@ function countingDisk(counts: Counts): Disk {
       open: async (path, mode) => {
         const file = await systemFiles.open(path, mode)
         if (!path.includes('pages', path.lastIndexOf('/'))) return file
-        const [read, readSmall] = [file.read.bind(file), file.readSmall.bind(file)]
+        const read = file.read.bind(file)
+        const readSmall = file.readSmall.bind(file)
         file.read = (position, length) => {
           counts.fileBytes += length
           return read(position, length)

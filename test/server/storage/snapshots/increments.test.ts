@@ -106,7 +106,8 @@ await t.test(
 
 await t.test('of 10,000 increments few files remain, and each is rewritten a few times', (t) => {
   const sizes: number[] = []
-  let [written, filesMax] = [0, 0]
+  let written = 0
+  let filesMax = 0
   for (let count = 0; count < 10_000; count += 1) {
     const size = sizes.splice(countUnmerged(sizes)).reduce((sum, one) => sum + one, 1)
     filesMax = Math.max(filesMax, sizes.push(size))
@@ -128,7 +129,8 @@ await t.test('the file made for a peer replaces the chain, once nobody reads tha
   const { store, files } = await storeWith(short)
   const reading = store.records(3)[Symbol.asyncIterator]()
   await reading.next()
-  const [first, second] = [store.whole({ index: 0 }), store.whole({ index: 0, isPatient: true })]
+  const first = store.whole({ index: 0 })
+  const second = store.whole({ index: 0, isPatient: true })
   await t.rejects(store.whole({ index: 3 }), { code: 'BUSY' })
   await saveNext(store, { f: '4' })
   t.match(

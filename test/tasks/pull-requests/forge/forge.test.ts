@@ -36,7 +36,8 @@ t.beforeEach(() => {
 })
 
 const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-const [head, merge] = ['a'.repeat(40), 'b'.repeat(40)]
+const head = 'a'.repeat(40)
+const merge = 'b'.repeat(40)
 const eventFile = path.join(t.testdir({}), 'event.json')
 const waits: number[] = []
 const pacing = {

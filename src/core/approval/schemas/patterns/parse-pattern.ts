@@ -151,7 +151,8 @@ class Parser {
     if (!this.#take(')'))
       this.#refuse('lacks a )', 'close the group, or write \\( for the character')
     if (look === undefined) return body
-    const [isAhead, isNegated] = [look.length === 2, look.endsWith('!')]
+    const isAhead = look.length === 2
+    const isNegated = look.endsWith('!')
     return this.#bounded({ kind: 'look', body, isAhead, isNegated, size: body.size + 2 })
   }
 

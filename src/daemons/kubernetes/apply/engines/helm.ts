@@ -87,7 +87,8 @@ export class Helm {
     objects: readonly JsonObject[],
     found: readonly LiveObject[],
   ): readonly JsonObject[] | null {
-    const [defined, served] = [kindsDefinedBy(objects), kindsDefinedBy(found)]
+    const defined = kindsDefinedBy(objects)
+    const served = kindsDefinedBy(found)
     const isUnknown = (object: JsonObject): boolean => {
       const kind = `${textOf(object['apiVersion'])}/${textOf(object['kind'])}`
       return defined.has(kind) && !served.has(kind)

@@ -28,7 +28,8 @@ export function whyUnchangeable(wanted: LiveObject, live: LiveObject): string | 
 }
 
 function fixedDifference(wanted: LiveObject, live: LiveObject): string | undefined {
-  const [kind, field] = [kindOf(wanted), admissionDifference(wanted, live)]
+  const kind = kindOf(wanted)
+  const field = admissionDifference(wanted, live)
   if (field !== null) {
     const isReplaced = isHookRun(wanted) || annotationOf(wanted, fluxForce) !== ''
     if (kind === 'Job.batch' && !isReplaced) return 'spec.template'

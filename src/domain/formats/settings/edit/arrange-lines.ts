@@ -36,7 +36,8 @@ export function arrangeLines(
   room: Room,
 ): readonly SourceEdit[] {
   const origins = entries.map(({ from }) => from)
-  const [kept, unmoved] = [new Set(origins), unmovedOf(origins)]
+  const kept = new Set(origins)
+  const unmoved = unmovedOf(origins)
   const blocks = old.map(({ start, end }, at) => ({
     start,
     end,
@@ -103,7 +104,8 @@ export function arrangeSections(
     end: endBefore(old.sections[at + 1]),
   }))
   const sections = wanted.sections.map(({ from, text, settings }): LineEntry => {
-    const [section, span] = [old.sections[from ?? -1], spans[from ?? -1]]
+    const section = old.sections[from ?? -1]
+    const span = spans[from ?? -1]
     if (section === undefined || span === undefined) {
       return { from, text: text + settings.map((setting) => setting.text).join('') }
     }

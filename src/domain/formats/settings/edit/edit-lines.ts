@@ -207,7 +207,8 @@ class LineEditor {
   }
 
   #fill({ lead, key, separator, tail }: Frame, value: string, old = ''): string {
-    const [isEmpty, wasEmpty] = [/^(\n|$)/.test(value), /^(\n|$)/.test(old)]
+    const isEmpty = /^(\n|$)/.test(value)
+    const wasEmpty = /^(\n|$)/.test(old)
     const sign = separator || this.#usual.separator
     const spaced = isEmpty
       ? sign.replace(/(?<=[=:])[^]*/, '')

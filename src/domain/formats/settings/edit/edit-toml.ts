@@ -90,7 +90,8 @@ export function editToml(text: string, found: RawValue, wanted: RawValue): strin
     items: readonly RawMap[],
     place: WrittenPlace,
   ): readonly SectionEntry[] {
-    const [tables, before] = [known?.kind === 'tables' ? known.items : [], isList(old) ? old : []]
+    const tables = known?.kind === 'tables' ? known.items : []
+    const before = isList(old) ? old : []
     return interleave(
       matchMembers(before, items).map(({ step, value, from = -1 }) =>
         editSection(tables[from] ?? newTable(), before[from] ?? null, namesOf('toml', value), [

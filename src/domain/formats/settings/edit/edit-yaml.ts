@@ -104,7 +104,8 @@ class YamlEditor {
     const entries = Array.from(
       this.#members(node, slots, wanted),
       ({ step, value, from }): LineEntry => {
-        const [slot, span] = [slots[from ?? -1], spans[from ?? -1]]
+        const slot = slots[from ?? -1]
+        const span = spans[from ?? -1]
         if (slot === undefined || span === undefined) {
           const label = isRawMap(wanted) ? `${keyIn(wanted, String(step), false)}:` : '-'
           return {
@@ -228,7 +229,8 @@ class YamlEditor {
     const { node, afterSign } = slot
     const { head, body } = this.#spell(slot, wanted)
     const span = spanOf(node)
-    const [first, last] = [source.lineAt(afterSign), source.lineAt(span.end)]
+    const first = source.lineAt(afterSign)
+    const last = source.lineAt(span.end)
     const isInline = !isBlockCollection(node) && blockScalarOf(node) === undefined
     const isWord =
       isInline && span.start < span.end && span.end < first.end && node.tag === undefined

@@ -41,7 +41,8 @@ export function match<Item>(
   keyOf: (item: Item) => string,
   traits: (item: Item) => readonly string[],
 ): Origins {
-  const [oldKeys, keys] = [old.map(keyOf), wanted.map(keyOf)]
+  const oldKeys = old.map(keyOf)
+  const keys = wanted.map(keyOf)
   const origins = wanted.map((): number | undefined => undefined)
   const free = new Set(old.keys())
   const link = (at: number, from: number | undefined): void => {
@@ -62,7 +63,8 @@ export function match<Item>(
   return origins
 
   function linkUnique(before: readonly (readonly string[])[], after: typeof before): void {
-    const [oldOwners, owners] = [soleOwners(before), soleOwners(after)]
+    const oldOwners = soleOwners(before)
+    const owners = soleOwners(after)
     const pairs = after.flatMap((all, at) => all.map((trait, rank) => ({ trait, rank, at })))
     for (const { trait, at } of pairs.sort((a, b) => a.rank - b.rank)) {
       if (owners.get(trait) === at) link(at, oldOwners.get(trait))
@@ -98,7 +100,8 @@ export function unmovedOf(origins: Origins): ReadonlySet<number> {
   const before = new Map<number, number | undefined>()
   for (const from of origins) {
     if (from === undefined) continue
-    let [low, high] = [0, ends.length]
+    let low = 0
+    let high = ends.length
     while (low < high) {
       const middle = (low + high) >> 1
       if ((ends[middle] ?? 0) < from) low = middle + 1
@@ -114,7 +117,9 @@ export function unmovedOf(origins: Origins): ReadonlySet<number> {
 
 /** Cuts a text into the old parts with which it still begins and ends, and one part between them. */
 export function cutLike(parts: readonly string[], text: string): readonly string[] {
-  let [first, last, rest] = [0, parts.length, text]
+  let first = 0
+  let last = parts.length
+  let rest = text
   for (; first < last - 1 && rest.startsWith(parts[first] ?? ''); first++) {
     rest = rest.slice(parts[first]?.length)
   }

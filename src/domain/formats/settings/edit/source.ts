@@ -45,7 +45,8 @@ export class EditedSource {
 
   /** An empty line stands at the end of the text. */
   lineAt(offset: number): Line {
-    let [low, high] = [0, this.#lines.length - 1]
+    let low = 0
+    let high = this.#lines.length - 1
     while (low < high) {
       const middle = (low + high + 1) >> 1
       if ((this.#lines[middle]?.start ?? 0) <= offset) low = middle

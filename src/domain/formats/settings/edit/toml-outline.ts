@@ -80,7 +80,8 @@ export function outlineToml(text: string): TomlOutline {
     skip(']')
     const name = names.pop() ?? ''
     const { members } = names.reduce(tableIn, top)
-    const [known, table] = [members.get(name), newTable()]
+    const known = members.get(name)
+    const table = newTable()
     if (known?.kind === 'tables') known.items.push(table)
     else members.set(name, { kind: 'tables', items: [table] })
     return table

@@ -165,7 +165,8 @@ export class IncidentSurvey implements IncidentNews {
     }
     for (const change of changes) {
       const { changeId } = change
-      const [known, units] = [this.#episodes.get(changeId), found.get(changeId)]
+      const known = this.#episodes.get(changeId)
+      const units = found.get(changeId)
       if (units === undefined) {
         if (known !== undefined) this.#episodes.set(changeId, { ...known, change })
       } else if (known !== undefined || this.#episodes.size < episodesMax) {

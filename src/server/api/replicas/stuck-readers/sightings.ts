@@ -102,7 +102,8 @@ export class Sightings {
     const beganMs = this.#nowMs()
     return () => {
       const { attempts } = this.#roomOf(caller)
-      const [key, endedMs] = [sha256OfText(what), this.#nowMs()]
+      const key = sha256OfText(what)
+      const endedMs = this.#nowMs()
       const last = attempts.get(key)
       const isRepeat = last !== undefined && endedMs - last.endedMs <= sightingMs
       const count = isRepeat ? last.count + Number(beganMs >= last.endedMs) : 1

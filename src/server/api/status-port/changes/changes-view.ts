@@ -138,7 +138,8 @@ export function* changesView(
 /** Searches until the page is full or the request has examined `changesSearchedMax` changes. */
 export function* searchInSteps(now: () => ConfigReads, search: ChangeSearch): Steps<FoundChanges> {
   const changeIds: string[] = []
-  let [behind, searched] = [search.behind, 0]
+  let behind = search.behind
+  let searched = 0
   for (;;) {
     const limit = search.limit - changeIds.length
     const found = now().search({ ...search, limit, ...(behind && { behind }) })

@@ -130,7 +130,8 @@ function* targetsUnder(now: () => ConfigReads, prefix: Path): Steps<Targets> {
 
 function* releasesUnder(now: () => ConfigReads, prefix: Path): Steps<Releases> {
   const releases: MarkedReleases[] = []
-  let [after, read] = [prefix, 0]
+  let after = prefix
+  let read = 0
   for (let step = 0; step < targetsSearchedMax && read < releasesListedMax; step++) {
     const {
       paths: [path],

@@ -112,7 +112,8 @@ function reloadInto(
   const reload = async (): Promise<void> => {
     const next = await read()
     if (next.cert + next.key !== used) server.setSecureContext(checked(next))
-    ;[used, problem] = [next.cert + next.key, '']
+    used = next.cert + next.key
+    problem = ''
   }
   return setInterval(() => {
     reload().catch((thrown: unknown) => {

@@ -80,7 +80,8 @@ export function auditLogGuard(
 
 function identifiedReaders(node: NodePort, callers: Callers, sessionOf: SessionOf): ReaderOf {
   return (request) => {
-    const [token, session] = [request.headers[tokenHeader], sessionOf(request)]
+    const token = request.headers[tokenHeader]
+    const session = sessionOf(request)
     const reader = typeof token === 'string' ? readerOfToken(callers, token) : everybody
     const view = nodeFor(node, withLogin(reader, session))
     if (reader.person !== null) return { node: view, token: String(token), name: reader.person }

@@ -160,7 +160,7 @@ function* history(
   { limit, before }: { readonly limit: number; readonly before: number },
 ): Steps<{ readonly writes: Encoded; readonly next: number | null }> {
   const writes: Buffer[] = []
-  for (let [below, bytes] = [before, 0]; ;) {
+  for (let below = before, bytes = 0; ;) {
     const [write] = now().history(path, { limit: 1, before: below })
     if (write === undefined || writes.length === limit || bytes >= historyBytesMax) {
       return { writes: new Encoded(writes), next: write === undefined ? null : below }

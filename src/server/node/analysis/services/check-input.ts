@@ -144,7 +144,8 @@ export class InputCheck {
         ...cause,
         advice: 'Propose a change that leaves the name at only one path instead.',
       }))
-    const [who, of] = [whoIs(reader, scene), 'a rollback of this change']
+    const who = whoIs(reader, scene)
+    const of = 'a rollback of this change'
     const causes = [...(await this.#findLastCopies(input, view)), ...clashes]
     return causes.map((cause) => ({ who, of, certainty: 'certain', ...cause }))
   }
@@ -168,7 +169,8 @@ export class InputCheck {
       rights
         .restrictionsAgainst(person)
         .filter((one) => places.some((from) => overlapsSome([one], from.replace(/\/$/, '/**'))))
-    const [was, is] = [hiddenBy(scene.before), hiddenBy(scene.after)]
+    const was = hiddenBy(scene.before)
+    const is = hiddenBy(scene.after)
     const [wasKey, isKey] = [was, is].map((all) =>
       JSON.stringify(all.map(({ paths, except }) => [paths, except])),
     )
@@ -183,7 +185,8 @@ export class InputCheck {
     const known = views.get(key)
     if (known !== undefined) return known
 
-    const [before, after] = [new Map<Path, EntryContent>(), new Map<Path, EntryContent>()]
+    const before = new Map<Path, EntryContent>()
+    const after = new Map<Path, EntryContent>()
     const layouts = places.flatMap((from) => layoutPathsOver(from))
     const sees = (restrictions: readonly Restriction[], path: Path): boolean =>
       layouts.includes(path) || !isRestrictedBy(restrictions, path)

@@ -28,10 +28,12 @@ const textOf = (content: EntryContent | undefined): string | undefined =>
 
 /** Like a replica (replica/decision/hold-back/search.ts), it leaves out the newest writes until one path is unset or both are copies. */
 function isHeirHeldBack(scene: ChangeScene, { path, heir, values }: Takeover): boolean {
-  const [deleted, kept] = [[...scene.lastingWrites(path)], [...scene.lastingWrites(heir)]]
+  const deleted = [...scene.lastingWrites(path)]
+  const kept = [...scene.lastingWrites(heir)]
   const latest = textOf(kept[0]?.content)
   for (;;) {
-    const [[one], [other]] = [deleted, kept]
+    const [one] = deleted
+    const [other] = kept
     if (other?.content === undefined) return true
     if (one?.content === undefined) return false
     const text = values === 'comparable' ? textOf(one.content) : undefined
@@ -50,7 +52,8 @@ export function* findLastCopies(
   { lost, after }: { readonly lost: readonly Path[]; readonly after: StoredContents },
   sees: (path: Path) => boolean,
 ): Steps<readonly FaultCause[]> {
-  const [known, hidden] = [new Set<string>(), new Set<string>()]
+  const known = new Set<string>()
+  const hidden = new Set<string>()
   for (const path of lost.filter(sees)) {
     yield 0
     const name = path.slice(places.find((place) => isAtOrBelow(path, place))?.length)

@@ -177,7 +177,8 @@ function checkStepsOf(
   const namesIn = (...states: readonly CheckState[]): string[] => [
     ...new Set(checks.filter(({ state }) => states.includes(state)).map(({ name }) => name)),
   ]
-  const [failed, pending] = [namesIn('failed'), namesIn('missing', 'outdated')]
+  const failed = namesIn('failed')
+  const pending = namesIn('missing', 'outdated')
   const overdueAt = waitsForCheckSince + checkPatienceMs
   return [
     {

@@ -145,7 +145,8 @@ await t.test('a refusal says what to write instead', async (t) => {
 
 await t.test('work is linear in the text, also where RegExp backtracks', async (t) => {
   for (const source of ['^(a+)+b', '(a|aa)*b', '(.*)*(?=.*b)', 'a{1,900000}b', '(?<!a*b)b']) {
-    const [short, long] = [stepsOf(source, 'a'.repeat(1000)), stepsOf(source, 'a'.repeat(10_000))]
+    const short = stepsOf(source, 'a'.repeat(1000))
+    const long = stepsOf(source, 'a'.repeat(10_000))
     t.ok(long <= 10 * short, `${source}: ${short} and ${long} steps`)
   }
 })
@@ -162,7 +163,8 @@ await t.test('a simple pattern fits 1 MB into one entry, and a dear one stops', 
 })
 
 await t.test('neither the cache nor an abandoned match changes a result', async (t) => {
-  const [source, value] = ['x(ab?){2,40}[ab]{2,4}$', 'xabaababab']
+  const source = 'x(ab?){2,40}[ab]{2,4}$'
+  const value = 'xabaababab'
   const cold = [stepsOf(source, value), matches(source, value)]
   matchesPattern(source, `x${'ab'.repeat(30)}`.repeat(100), { left: 300 })
   t.same([stepsOf(source, value), matches(source, value)], cold)

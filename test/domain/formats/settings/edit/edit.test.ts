@@ -243,7 +243,8 @@ await t.test('the encoding, the line ends and a missing last line break stay', a
     'UTF-16BE': (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16(),
     open: (text) => Buffer.from(text.trimEnd()),
   }
-  const [before, after] = ['# 😀\na: 1\nb: é\n', '# 😀\na: 2\nb: é\nc: 3\n']
+  const before = '# 😀\na: 1\nb: é\n'
+  const after = '# 😀\na: 2\nb: é\nc: 3\n'
   for (const [title, save] of Object.entries(savers)) {
     t.same(
       Buffer.from(editSettings(save(before), undefined, read(after, 'yaml'), 'a.yml')),

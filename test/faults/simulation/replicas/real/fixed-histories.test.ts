@@ -7,8 +7,10 @@ import type { Action, Write } from '../vocabulary.js'
 import { readers, type Reader } from './readers.js'
 import { playActions } from './simulate-readers.js'
 
-const [crash, wait] = [{ word: 'crash' }, { word: 'wait' }] as const
-const [short, long] = [{ lastsMs: 300_000 }, { lastsMs: 600_000 }]
+const crash = { word: 'crash' } as const
+const wait = { word: 'wait' } as const
+const short = { lastsMs: 300_000 }
+const long = { lastsMs: 600_000 }
 const write = (text: string, more?: Partial<Write>): Action => ({
   word: 'write',
   kind: 'change',

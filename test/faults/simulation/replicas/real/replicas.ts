@@ -147,7 +147,8 @@ async function startAgent(place: Place): Promise<Replica> {
   const { cluster, reader, folder, isOnce } = place
   const { service = '', prefix, way } = reader
   const { clusterId } = cluster.harness
-  const [planFile, to] = [path.join(folder, 'plan.json'), path.join(folder, 'settings')]
+  const planFile = path.join(folder, 'plan.json')
+  const to = path.join(folder, 'settings')
   const format = way === 'env file' ? 'env' : 'json'
   const from = reader.isSharing ? prefixesOf(reader) : prefix
   await mkdir(folder, { recursive: true })

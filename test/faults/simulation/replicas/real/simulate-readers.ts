@@ -27,7 +27,8 @@ export async function playActions(
   // A reader whose watch has failed pauses for up to four seconds.
   patienceMs = 10_000,
 ): Promise<Outcome> {
-  const [people, findings] = [new People(founding), new Findings()]
+  const people = new People(founding)
+  const findings = new Findings()
   const { cluster, notes } = people
   const story: string[] = []
   const root = await mkdtemp(path.join(os.tmpdir(), 'countersign-units-'))
