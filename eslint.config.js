@@ -2,6 +2,7 @@ import { defineConfig } from 'eslint/config'
 import tseslint from 'typescript-eslint'
 import { noSentenceMatching } from './scripts/test/no-sentence-matching.js'
 import { noUnboundedSpread } from './scripts/test/no-unbounded-spread.js'
+import { oneAssignment } from './scripts/test/one-assignment.js'
 import { explaining, pureFolders } from './scripts/test/wings.cjs'
 
 /** Their code must be deterministic: the same input gives the same output on every node and version. */
@@ -134,7 +135,21 @@ export default defineConfig(
       'test/fixtures/',
     ],
   },
-  { rules: { 'no-restricted-syntax': ['error', ...spreadLiterals] } },
+  {
+    plugins: {
+      local: {
+        rules: {
+          'no-unbounded-spread': noUnboundedSpread,
+          'no-sentence-matching': noSentenceMatching,
+          'one-assignment': oneAssignment,
+        },
+      },
+    },
+    rules: {
+      'no-restricted-syntax': ['error', ...spreadLiterals],
+      'local/one-assignment': 'error',
+    },
+  },
   {
     files: ['**/*.ts', '**/*.tsx'],
     extends: [tseslint.configs.strictTypeChecked],
@@ -186,14 +201,6 @@ export default defineConfig(
   },
   {
     files: ['src/**/*.ts', 'src/**/*.tsx'],
-    plugins: {
-      local: {
-        rules: {
-          'no-unbounded-spread': noUnboundedSpread,
-          'no-sentence-matching': noSentenceMatching,
-        },
-      },
-    },
     rules: { 'local/no-unbounded-spread': 'error' },
   },
   {

@@ -207,7 +207,8 @@ export class ReloadingIdentity implements LiveIdentity {
     const found = await readIdentity(files)
     if (typeof found !== 'string' && isSame(found, this.#current)) {
       this.#stamp = stamp
-      this.#lastProblem = this.#loggedProblem = null
+      this.#lastProblem = null
+      this.#loggedProblem = null
       return { kind: 'unchanged' }
     }
     const anyIssuer = files.ca === undefined
@@ -220,7 +221,8 @@ export class ReloadingIdentity implements LiveIdentity {
     const problem = typeof found === 'string' ? found : identityProblem(found, rules)
     if (problem === null && typeof found !== 'string') {
       this.#current = found
-      this.#lastProblem = this.#loggedProblem = null
+      this.#lastProblem = null
+      this.#loggedProblem = null
       log.info({ files }, 'certificate files have changed: new connections use them')
       this.#notify()
       return { kind: 'renewed' }

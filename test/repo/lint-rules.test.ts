@@ -65,6 +65,7 @@ const bannedEverywhere: readonly (readonly [code: string, rule: string])[] = [
   ['export const f7 = (x: [1, ...1[]]) => new Array(...x)', 'local/no-unbounded-spread'],
   ['export const f8 = { ...{ a: 1, b: 2 }, c: 3 }', 'no-restricted-syntax'],
   ['export const f9 = [...[1, 2], 3]', 'no-restricted-syntax'],
+  ['export const [g1, g2] = [1, 2]', 'local/one-assignment'],
 ]
 
 async function reported(

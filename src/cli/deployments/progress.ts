@@ -36,7 +36,8 @@ export class DeploymentProgress {
   constructor(log: Output, nowMs: () => number) {
     this.#log = log
     this.#nowMs = nowMs
-    this.#beganMs = this.#printedMs = nowMs()
+    this.#printedMs = nowMs()
+    this.#beganMs = this.#printedMs
   }
 
   say(...lines: readonly (string | readonly string[])[]): void {

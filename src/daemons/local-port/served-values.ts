@@ -57,7 +57,8 @@ export class ServedValues implements ConfigSource {
     this.#ageMs = ageMs
     this.#values = values
     this.#paths = pathsOf(values)
-    this.#firstRevision = this.#revision = Math.max(1, values.revision)
+    this.#revision = Math.max(1, values.revision)
+    this.#firstRevision = this.#revision
   }
 
   /** Returns the paths whose values have changed. */

@@ -92,7 +92,8 @@ export function drawMarks(
       if (x < bbox.left || x > bbox.left + bbox.width) continue
       row = x - lastX < nearPx * scale ? row + 1 : 0
       lastX = x
-      ctx.strokeStyle = ctx.fillStyle = isMain ? colours.main : colours.other
+      ctx.fillStyle = isMain ? colours.main : colours.other
+      ctx.strokeStyle = ctx.fillStyle
       ctx.lineWidth = (isMain ? 2 : 1) * scale
       ctx.setLineDash(isMain ? [] : [3 * scale, 3 * scale])
       ctx.beginPath()

@@ -53,7 +53,8 @@ export function readWords(texts: readonly string[]): ReadWord[] {
       isName &&
       (isAssigned || text.startsWith('-') || (isFirst && /^([ \t]+\S|[ \t]{40}|>)/.test(rest)))
     ) {
-      setting = label = wordsOf(text)
+      label = wordsOf(text)
+      setting = label
       position = 0
     } else if (text !== '-' && text !== ':' && text.length <= wordLengthMax) {
       const namesBlock = isName && /^\s*\{/.test(rest)

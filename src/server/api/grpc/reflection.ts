@@ -55,6 +55,7 @@ function nameEntries({ field: fields, nestedType: inner }: IDescriptorProto): vo
     const words = field.name
       .split('_')
       .map((word) => word.slice(0, 1).toUpperCase() + word.slice(1))
-    type.name = field.typeName = `${words.join('')}Entry`
+    field.typeName = `${words.join('')}Entry`
+    type.name = field.typeName
   }
 }

@@ -236,7 +236,8 @@ function decodeFile(bytes: Buffer): PendingRun | null {
   const leaves: PendingLeaf[] = []
   for (const payload of recordsIn(bytes)) {
     if (before === null || after === null) {
-      before = after = decodeFrontier(payload)
+      after = decodeFrontier(payload)
+      before = after
       if (before === null) return null
       continue
     }

@@ -128,7 +128,10 @@ class Station {
   }
 
   forget(): void {
-    this.arrivals = this.answered = this.busyMs = this.responseMs = 0
+    this.arrivals = 0
+    this.answered = 0
+    this.busyMs = 0
+    this.responseMs = 0
   }
 
   over(ms: number): Measured {

@@ -240,7 +240,8 @@ export class SimProgram implements Program {
     const process = this.#process
     const { startMs, failsAfterMs } = behaviour
     if (settings.size === 0) {
-      this.running = this.#problem = undefined
+      this.running = undefined
+      this.#problem = undefined
       process.unit.runsWith(0)
       return
     }

@@ -74,7 +74,9 @@ export class Witness {
   }
 
   ended(): void {
-    this.turn = this.#current = this.#warningDue = undefined
+    this.turn = undefined
+    this.#current = undefined
+    this.#warningDue = undefined
     this.#heard = 0
     this.#hasCrashed = true
     this.#isHealthy = false
@@ -91,7 +93,8 @@ export class Witness {
   }
 
   lostLookUp(): void {
-    this.#lacksHistory = this.#hasEverLackedHistory = true
+    this.#lacksHistory = true
+    this.#hasEverLackedHistory = true
   }
 
   failedToStart(): void {
@@ -172,7 +175,8 @@ export class Witness {
     if (!has(this.#last, 'cutting')) this.stranded = this.#whyStranded(settings)
     if (!has(settings, 'cutting')) this.stranded = undefined
     findings.hasLostReports ||= has(settings, 'cutting')
-    this.#current = this.#last = settings
+    this.#last = settings
+    this.#current = this.#last
     this.#isHealthy = false
     this.turn = undefined
   }

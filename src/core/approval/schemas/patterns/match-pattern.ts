@@ -45,7 +45,8 @@ export function matchesPattern(source: string, text: string, work: Work): boolea
   }
   const isFound = search.moves <= search.movesMax && scan(main, search, undefined)
   for (const state of states) {
-    state.enteredAt = state.waitingAt = -1
+    state.enteredAt = -1
+    state.waitingAt = -1
     state.entries = undefined
   }
   work.left -= Math.ceil(search.moves / movesPerStep)
@@ -138,7 +139,8 @@ function scan(
 function enterCounter(state: PatternState, time: number): void {
   if (state.waitingAt !== time) {
     state.first = time
-    state.oldest = state.entryCount = 0
+    state.oldest = 0
+    state.entryCount = 0
   } else if (state.max !== 0) {
     // Without a limit, the first entry can do all that a later one can.
     state.entries ??= []
