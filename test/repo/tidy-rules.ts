@@ -360,6 +360,23 @@ const plainNames: TidyRule = (tree) =>
       }),
     )
 
+/** Two things with one name mislead a search, and each reader of an import. */
+const distinctTypes: TidyRule = (tree) => {
+  const seen = new Set<string>()
+  return linesMatching(
+    tree,
+    (file) => /^src\/.*\.tsx?$/.test(file) && !isGenerated(file),
+    (line) => {
+      const name = /^export (?:abstract )?(?:class|interface|type) (\w+)/.exec(line)?.[1]
+      if (name === undefined) return undefined
+      if (seen.has(name))
+        return `src/ exports another ${name}. Add the subject to one of the names.`
+      seen.add(name)
+      return undefined
+    },
+  )
+}
+
 /** Every page and heading that a message, an alert or a comment names must exist. */
 const printedPages: TidyRule = (tree) =>
   linesMatching(
@@ -439,5 +456,6 @@ export const tidyRules: Readonly<Record<string, TidyRule>> = {
   plainWords,
   plainComments,
   plainNames,
+  distinctTypes,
   indexedPages,
 }

@@ -144,6 +144,14 @@ const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: 
     },
     at: ['src/a.ts:2', 'src/web/a.tsx:1', 'cluster/a.ts:2', 'cluster/a.ts:3', 'scripts/a.js:2'],
   },
+  distinctTypes: {
+    tree: {
+      'src/a.ts': 'export interface Verdict {}\ntype Row = 1\n',
+      'src/b.ts': 'export type Row = 1\nexport class Verdict {}\n',
+      'test/a.ts': 'export type Row = 1\n',
+    },
+    at: ['src/b.ts:2'],
+  },
   plainComments: {
     tree: {
       'src/a.ts': '/**\n * Fine.\n * Whoever reads this.\n */\nconst sick = 1 // set lately\n',

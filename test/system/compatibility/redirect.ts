@@ -84,8 +84,11 @@ function reword(release: Build, folder: string): void {
 }
 
 function exportLine(release: Build, product: Build, file: string, name: string): string {
-  const isKept = homeOf(release, product, file, name) !== undefined
-  const own = isKept ? name : (renamedExports.get(name) ?? name)
+  const renamed = renamedExports.get(name) ?? name
+  // Another module may have kept the same name for something else.
+  const isRenamedHere = product.modules.get(placeOf(product, file))?.exports.includes(renamed)
+  const isKept = isRenamedHere !== true && homeOf(release, product, file, name) !== undefined
+  const own = isKept ? name : renamed
   const home = homeOf(release, product, file, own)
   if (home === undefined) {
     // A missing export would stop the whole file. This stops only the tests that use it.

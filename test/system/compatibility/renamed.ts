@@ -1,5 +1,20 @@
 /** Internal names that the last release's harnesses use, each with its name in this build. */
-export const renamedExports: ReadonlyMap<string, string> = new Map()
+export const renamedExports: ReadonlyMap<string, string> = new Map([
+  ['Caller', 'StreamCaller'],
+  ['ClusterNode', 'ServingNode'],
+  ['Environments', 'ProgramEnvironments'],
+  ['Memory', 'AgentMemory'],
+  ['Plain', 'PlainValue'],
+  ['Progress', 'DeploymentProgress'],
+  ['UnitResponder', 'ReplicaResponder'],
+  ['View', 'EdgeView'],
+  ['badSignalsOf', 'badMetricsOf'],
+  ['noUnits', 'noReplicas'],
+  ['noticeSources', 'notificationSources'],
+  ['noticesIn', 'notificationsIn'],
+  ['openUnit', 'openReplica'],
+  ['watchSignal', 'watchMetric'],
+])
 
 /** The harnesses also give these to the parts of a node, as options of the same name. */
 export const renamedOptions: readonly string[] = []
