@@ -161,6 +161,26 @@ await t.test('a secret is not copied, but asked for and rotated', async (t) => {
     content.kind === 'sealed' && (await openSealedJson('/prod/till/door', content, identity)),
     'second-word',
   )
+
+  await t.test('one that is new in the target has the type of its source', async (t) => {
+    await carry('Hosts', { '/staging/till/hosts': ['one'] })
+    await writeFile(file, '["first"]')
+    const words = [`--seal=/staging/till/hosts=${file}`, '--for=till', '--title=Hide', '--yes']
+    const outcome = await stage.countersign('propose', ...words, '--as=alice')
+    if (!outcome.ok) throw new Error(outcome.error.message)
+    await approveAs(outcome.result['changeId'] as string)
+    await openChange(page, outcome.result['changeId'] as string)
+    await link(page, 'Promote to prod …').click()
+    await page.getByRole('checkbox', { name: /hosts/ }).check()
+    await button(page, 'Continue').click()
+    await page.getByLabel('New secret').fill('["second"]')
+    await approveAs(await propose(page))
+    const hosts = await valueAt('/prod/till/hosts')
+    t.strictSame(
+      hosts.kind === 'sealed' && (await openSealedJson('/prod/till/hosts', hosts, identity)),
+      ['second'],
+    )
+  })
 })
 
 await t.test('a change that waits becomes an emergency', async (t) => {

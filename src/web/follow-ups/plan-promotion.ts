@@ -12,6 +12,7 @@ import {
   type LeftOutWrite,
   type WhyKept,
 } from '../../client/changes/index.js'
+import { secretTypeOf } from '../../tasks/file-sync/index.js'
 import { nodeClient } from '../node-client.js'
 import { editAt } from '../values/edit-at.js'
 import type { ValueEdit } from '../values/edits.js'
@@ -81,12 +82,14 @@ export async function choose(
   const title = (hasSeveralReaders ? undefined : request.title) ?? request.promoted?.title ?? ''
   return {
     request: { ...request, title, ...(hasSeveralReaders && { isOneOfSeveral: true }) },
-    secrets: await Promise.all(secrets.map(secretAt)),
+    secrets: await Promise.all(
+      rows.filter(({ candidate }) => secrets.includes(candidate.path)).map(secretOf),
+    ),
     unconfirmed,
   }
 }
 
-const secretAt = async (path: Path): Promise<ValueEdit> => ({
-  ...(await editAt(path, {})),
-  form: 'secret',
-})
+/** A secret that is new in the target has the type of its source, which the program there expects too. */
+async function secretOf({ candidate: { path, before, after } }: PromotionRow): Promise<ValueEdit> {
+  return { ...(await editAt(path)), form: 'secret', type: secretTypeOf(before ?? after) }
+}

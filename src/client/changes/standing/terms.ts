@@ -164,7 +164,6 @@ function withoutCopies({ note }: TermsAccess, kept: Choices): Choices {
   })
 }
 
-/** Returns the groups and the active people, which are those that a standing approval can name. */
 interface Choosers {
   /** A group admits only its humans, so one without any, such as `detectors`, is not offered. */
   readonly groups: readonly string[]
@@ -172,6 +171,7 @@ interface Choosers {
   readonly people: readonly Person[]
 }
 
+/** Returns the groups and the active people, which are those that a standing approval can name. */
 export async function readChoosers(client: ClusterReads): Promise<Choosers> {
   const [groups, people] = await Promise.all([
     client.list('/sys/groups/'),
