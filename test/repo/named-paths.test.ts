@@ -38,6 +38,8 @@ await t.test('every path in the import rules matches a file', async (t) => {
     .flatMap(({ from, to }) => [from.path, from.pathNot, to.path, to.pathNot])
     .flatMap((given) => given ?? [])
     .filter((pattern) => /^\^\(?(src|cluster|test)/.test(pattern) && !pattern.includes('$1'))
+    // What `(?!…)` excludes has a rule of its own.
+    .map((pattern) => pattern.replaceAll(/\(\?![^()]*\)/g, ''))
   const alternatives = [...new Set(patterns.flatMap(alternativesOf))]
   t.ok(alternatives.includes('^src/core/raft/'))
   t.same(

@@ -194,13 +194,15 @@ export class Replica {
   wake(): Promise<void> {
     const program = this.#program
     if (program === undefined) return Promise.resolve()
-    this.#next ??= this.#work = this.#work.then(async () => {
+    if (this.#next !== undefined) return this.#next
+    this.#work = this.#work.then(async () => {
       this.#next = undefined
       await this.#settle(program).catch((thrown: unknown) => {
         program.problem(CountersignError.from(thrown))
         this.#wakeAt(this.#clock.now() + retryMs.min)
       })
     })
+    this.#next = this.#work
     return this.#next
   }
 

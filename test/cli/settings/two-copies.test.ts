@@ -296,8 +296,10 @@ class History {
   }
 
   #noteAgreement({ file, base }: Person): void {
-    for (const name of names.filter((one) => file[one] === this.#cluster[one]))
-      base.file[name] = base.cluster[name] = file[name]
+    for (const name of names.filter((one) => file[one] === this.#cluster[one])) {
+      base.file[name] = file[name]
+      base.cluster[name] = file[name]
+    }
   }
 
   #mayDelete(name: string): boolean {

@@ -1,4 +1,3 @@
-// @integration
 /** What people see of a difference: only what changed, marked by words, and never something that hides. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,4 +1,3 @@
-// @integration
 /** What layouts do to settings, as signers and the risk report are told. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -10,11 +10,11 @@ const seeds = Array.from({ length: 2000 }, (_, at) => String(at + 1))
 /** It only ends a mutant that hangs. */
 const hangMs = 1_200_000
 
-const own = 'test/faults/mutants/units'
+const own = 'test/faults/mutants/replicas'
 const sandbox = Sandbox.create(process.cwd(), [
   'src',
   'test/support',
-  'test/faults/simulation/units',
+  'test/faults/simulation/replicas',
   own,
 ])
 t.teardown(() => {
