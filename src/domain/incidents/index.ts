@@ -34,7 +34,7 @@ export {
   breakWindowMs,
   chooseSuccessor,
   examine,
-  HealthRecord,
+  SymptomRecord,
   majorityValue,
   pauseWindowMs,
   type LinkVitals,

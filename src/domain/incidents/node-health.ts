@@ -228,7 +228,7 @@ const clearBelow = 0.7
  * A node's health with hysteresis. A symptom must last a while before it counts, and be clearly gone for longer before
  * it is cleared. Otherwise an intermittent problem would move leadership back and forth.
  */
-export class HealthRecord {
+export class SymptomRecord {
   readonly #node: string
   readonly #states = new Map<NodeSymptom, SymptomState>()
   #health: NodeHealth

@@ -121,7 +121,7 @@ export interface Adoption extends ReplicaCounts {
   readonly requests?: readonly ServiceRequests[]
 }
 
-export interface Counts {
+export interface HealthCounts {
   readonly healthy: number
   readonly failing: number
   readonly silent: number
@@ -169,8 +169,8 @@ export type RollbackObstacle =
 export interface VerdictRow {
   readonly service: string
   readonly kind: VerdictKind
-  readonly with: Counts
-  readonly without: Counts
+  readonly with: HealthCounts
+  readonly without: HealthCounts
   readonly canCompare: boolean
   /** Set if the verdict rests on these, and not on replicas that fail. */
   readonly requests?: ServiceRequests

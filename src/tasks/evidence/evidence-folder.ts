@@ -83,7 +83,7 @@ async function* linesIn(file: string): AsyncGenerator<string> {
 }
 
 /** What the auditor asked for. The evidence may cover more, but not less. */
-export interface Asked {
+export interface AskedEvidence {
   readonly since?: number
   readonly until?: number
   readonly prefix?: string
@@ -93,7 +93,7 @@ export interface Asked {
 export async function verifyEvidence(
   folder: string,
   trust: Trust,
-  asked: Asked = {},
+  asked: AskedEvidence = {},
 ): Promise<EvidenceCheck> {
   const proof = path.join(folder, evidenceFiles.proof)
   if (!(await exists(proof)) && (await exists(path.join(folder, evidenceFiles.csv)))) {
@@ -136,7 +136,7 @@ async function checkDifferences(
 function checkAsked(
   { scope }: CheckedEvidence,
   reached: number,
-  asked: Asked,
+  asked: AskedEvidence,
 ): ProofFinding<string>[] {
   const { since = scope.since, until = 0, prefix = scope.prefix } = asked
   const end = scope.until ?? reached

@@ -3,7 +3,7 @@ import { isSystemPath } from '../../../core/approval/index.js'
 import { groupedBy } from '../../../base/grouped-by.js'
 import type { Json } from '../../../core/signing/index.js'
 import { differencesOf } from '../changes/compare.js'
-import type { ChangedLeaf, DifferencePlace, Scalar } from '../changes/differences.js'
+import type { ChangedLeaf, DifferencePlace, ComparedScalar } from '../changes/differences.js'
 import { shownPlace } from '../changes/wording.js'
 import { fitted } from '../fitted.js'
 import { withoutLayouts } from '../layouts.js'
@@ -117,7 +117,7 @@ const digestOrVersion =
   /\bsha\d+:[0-9a-f]{8}|^[0-9a-f]{40,128}$|^v?\d{1,9}\.\d{1,9}\.\d{1,9}([+-][\w.+-]{1,80})?$/
 
 /** A rule can compare two versions, but the risk is in what they stand for. */
-function namesCode({ name }: DifferencePlace, value: Scalar): boolean {
+function namesCode({ name }: DifferencePlace, value: ComparedScalar): boolean {
   if (typeof value === 'boolean' || isKnownWord(name)) return false
   return codeWords.has(name.at(-1) ?? '') || digestOrVersion.test(String(value))
 }
@@ -131,7 +131,7 @@ const schedule = /^[\d*][\d*/,-]{0,60}( [\w*/,?#-]{1,60}){4,5}$/
 const measurableLengthMax = 200
 
 /** Returns true for a switch, an amount or a schedule. A port or an id is a name, even if it is written in digits. */
-function isMeasurable({ name }: DifferencePlace, value: Scalar): boolean {
+function isMeasurable({ name }: DifferencePlace, value: ComparedScalar): boolean {
   if (typeof value === 'boolean') return true
   const text = String(value)
   if (text.length > measurableLengthMax || identifierWords.has(name.at(-1) ?? '')) return false

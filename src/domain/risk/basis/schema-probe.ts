@@ -10,7 +10,12 @@ import {
   type SchemaDocument,
 } from '../../../core/approval/index.js'
 import type { Json } from '../../../core/signing/index.js'
-import { isList, isRecord, type DifferencePlace, type Scalar } from '../changes/differences.js'
+import {
+  isList,
+  isRecord,
+  type DifferencePlace,
+  type ComparedScalar,
+} from '../changes/differences.js'
 import type { ConfigurationView } from '../subject.js'
 import { weightOf } from '../weight.js'
 
@@ -44,12 +49,12 @@ export class SchemaProbe {
   }
 
   /** Returns true if a schema refuses another type in place of `value`, a field of `whole`. */
-  describes(whole: Json | undefined, field: Field, value: Scalar | undefined): boolean {
+  describes(whole: Json | undefined, field: Field, value: ComparedScalar | undefined): boolean {
     return this.#refuses(whole, field, value, [[]])
   }
 
   /** Returns true if a schema refuses look-alikes of `value`, as `enum` does. A pattern for all hosts does not. */
-  listsChoices(whole: Json | undefined, field: Field, value: Scalar): boolean {
+  listsChoices(whole: Json | undefined, field: Field, value: ComparedScalar): boolean {
     if (!this.covers(field.path)) return false
     return lookAlikes(value).every((other) => this.#refuses(whole, field, value, other))
   }
@@ -72,7 +77,7 @@ export class SchemaProbe {
 }
 
 /** Returns values of the same form: a number's neighbours, or a text with its first or last letter or digit replaced. */
-function lookAlikes(value: Scalar): readonly Json[] {
+function lookAlikes(value: ComparedScalar): readonly Json[] {
   if (typeof value === 'number') return [value - 1, value + 1]
   const text = String(value)
   const other = (character: string): string => {

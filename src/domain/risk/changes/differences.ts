@@ -2,7 +2,7 @@
 import { compareCodeUnits, type Json, type JsonObject } from '../../../core/signing/index.js'
 import type { RiskEdit } from '../subject.js'
 
-export type Scalar = string | number | boolean | null
+export type ComparedScalar = string | number | boolean | null
 
 /** A side is undefined if nothing is there. */
 export interface DifferenceSides<Value> {
@@ -44,7 +44,7 @@ export interface DifferencePlace extends Pick<Node, 'path' | 'inside' | 'key' | 
 }
 
 /** A single value that was set, removed or replaced. */
-export interface ChangedLeaf extends DifferencePlace, DifferenceSides<Scalar> {}
+export interface ChangedLeaf extends DifferencePlace, DifferenceSides<ComparedScalar> {}
 
 /** A list, a record or a folder, with those of its entries that differ. */
 export interface ComparedCollection<Value = JsonObject | readonly Json[]>
@@ -83,7 +83,7 @@ export interface Differences {
   readonly types: readonly ChangedType[]
 }
 
-export function isScalar(value: Json | undefined): value is Scalar {
+export function isScalar(value: Json | undefined): value is ComparedScalar {
   return value === null || (value !== undefined && typeof value !== 'object')
 }
 

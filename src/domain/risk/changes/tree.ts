@@ -15,7 +15,7 @@ import {
   isScalar,
   memberOf,
   type Node,
-  type Scalar,
+  type ComparedScalar,
   type DifferenceSides,
 } from './differences.js'
 import { identityOf, matchItems } from './match-items.js'
@@ -177,7 +177,7 @@ function inList(parent: Node, sides: DifferenceSides<readonly Json[]>): Compared
 }
 
 /** Returns true for a value that has no parts. */
-export const isPlain = (value: Json | undefined): value is Scalar | undefined =>
+export const isPlain = (value: Json | undefined): value is ComparedScalar | undefined =>
   typeof value === 'string' ? /^[\w./][\w.:/-]*$/.test(value) : typeof value !== 'object'
 
 function inFolder(parent: Node, paths: readonly RiskEdit[]): readonly Node[] {

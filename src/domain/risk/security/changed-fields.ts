@@ -4,7 +4,7 @@ import { differencesOf } from '../changes/compare.js'
 import {
   isScalar,
   type DifferencePlace,
-  type Scalar,
+  type ComparedScalar,
   type DifferenceSides,
 } from '../changes/differences.js'
 import type { ComparedTree } from '../changes/tree.js'
@@ -12,11 +12,11 @@ import { findingAt, shown, type RiskWording } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 
 /** A single value is a list of one. A list of single values is one field, because its items grant access together. */
-export interface ChangedField extends DifferencePlace, DifferenceSides<readonly Scalar[]> {}
+export interface ChangedField extends DifferencePlace, DifferenceSides<readonly ComparedScalar[]> {}
 
 export function changedFields(subject: ComparedTree): readonly ChangedField[] {
   const { leaves, lists } = differencesOf(subject)
-  const listOf = (value: Scalar | undefined): readonly Scalar[] | undefined =>
+  const listOf = (value: ComparedScalar | undefined): readonly ComparedScalar[] | undefined =>
     value === undefined ? undefined : [value]
   return [
     ...leaves
@@ -33,7 +33,7 @@ export function changedFields(subject: ComparedTree): readonly ChangedField[] {
 }
 
 /** Returns the one value of a side in lower case, or undefined if it has none or several. */
-export function wordOf(values: readonly Scalar[] | undefined): string | undefined {
+export function wordOf(values: readonly ComparedScalar[] | undefined): string | undefined {
   const [first = null, ...more] = values ?? []
   return first === null || more.length > 0 ? undefined : String(first).toLowerCase()
 }
@@ -58,7 +58,10 @@ export function finding(field: ChangedField, wording: RiskWording): Finding {
 
 const listedMax = 4
 
-export function listed(place: DifferencePlace, values: readonly Scalar[] | undefined): string {
+export function listed(
+  place: DifferencePlace,
+  values: readonly ComparedScalar[] | undefined,
+): string {
   if (values === undefined) return '(not set)'
   return firstFew(values, listedMax, (value) => shown(place, value)) || '(empty)'
 }

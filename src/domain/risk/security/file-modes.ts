@@ -1,5 +1,5 @@
 /** Reports file permissions that give more users access. */
-import type { Scalar } from '../changes/differences.js'
+import type { ComparedScalar } from '../changes/differences.js'
 import type { Finding } from '../subject.js'
 import { finding, hasAny, wordSet, type ChangedField } from './changed-fields.js'
 
@@ -7,7 +7,7 @@ const modeWords = wordSet('mode chmod perm perms permission permissions umask')
 
 export function findWiderMode(field: ChangedField): Finding | null {
   if (!hasAny(field.name, modeWords)) return null
-  const rights = (values: readonly Scalar[] | undefined): number | null => {
+  const rights = (values: readonly ComparedScalar[] | undefined): number | null => {
     const [value = null, ...more] = values ?? []
     // Kubernetes takes a mode in decimal: 420 is 0644.
     if (field.key === 'defaultMode' && typeof value === 'number' && value <= 0o777) return value
@@ -31,7 +31,7 @@ export function findWiderMode(field: ChangedField): Finding | null {
 }
 
 /** Parses a 12-bit file mode. `0640`, `0o640`, 640 and `rw-r-----` are equivalent. Returns null for anything else. */
-function parseMode(value: Scalar): number | null {
+function parseMode(value: ComparedScalar): number | null {
   if (typeof value === 'number') return parseOctal(String(value))
   if (typeof value !== 'string') return null
   return parseLetters(value) ?? parseOctal(value.replace(/^0o/i, ''))

@@ -1,6 +1,6 @@
 /** Finds secrets in plain text. Every reader of the configuration would see one, and the history keeps it forever. */
 import { hasSecretWord, isSecretName } from '../../../base/secret-names.js'
-import type { DifferencePlace, Scalar } from '../changes/differences.js'
+import type { DifferencePlace, ComparedScalar } from '../changes/differences.js'
 import { findingAt, shownPlace } from '../changes/wording.js'
 import type { Finding, Severity } from '../subject.js'
 import { hasAny, wordSet, type ChangedField } from './changed-fields.js'
@@ -65,7 +65,7 @@ export function findSecret(
   return isDoubtful ? { ...found, advice: 'If knowing this URL gives access, seal it.' } : found
 }
 
-export function randomTextsIn(values: readonly Scalar[] = []): readonly string[] {
+export function randomTextsIn(values: readonly ComparedScalar[] = []): readonly string[] {
   return values
     .flatMap((value) => randomRuns(withoutReferences(String(value))))
     .map(({ text }) => text)
@@ -104,7 +104,7 @@ function isPublic({ words, name }: DifferencePlace): boolean {
 }
 
 /** Markup, files, digests and ciphertexts look random, or have names like secrets, without being any. */
-function isScanned(value: Scalar): value is string {
+function isScanned(value: ComparedScalar): value is string {
   return (
     typeof value === 'string' && !/^(<|\.?\/|sha\d+[:-])/.test(value) && !isStoredElsewhere(value)
   )

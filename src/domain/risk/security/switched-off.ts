@@ -1,5 +1,5 @@
 /** Reports a change that weakens encryption, certificate verification or authentication. */
-import type { Scalar } from '../changes/differences.js'
+import type { ComparedScalar } from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 import { finding, hasAny, wordOf, wordSet, type ChangedField } from './changed-fields.js'
@@ -123,7 +123,7 @@ const strengths: readonly ReadonlySet<string>[] = [
 ]
 const full = 3
 
-function strengthOf(values: readonly Scalar[] | undefined): number | null {
+function strengthOf(values: readonly ComparedScalar[] | undefined): number | null {
   const word = wordOf(values) ?? ''
   const strength = strengths.findIndex((words) => words.has(word))
   return strength < 0 ? null : strength
@@ -138,7 +138,7 @@ function olderProtocol(field: ChangedField): Finding | null {
   if (!hasAny(field.words, tlsWords) || hasAny(field.name, excluding)) return null
   // A bare number is a version only if the name says so: `ssl_session_timeout: 10` is none.
   const isVersion = hasAny(field.name, versionWords) || tlsWords.has(field.name.at(-1) ?? '')
-  const oldest = (values: readonly Scalar[] = []): number =>
+  const oldest = (values: readonly ComparedScalar[] = []): number =>
     values
       .flatMap((value) =>
         String(value)

@@ -2,7 +2,7 @@
  * Reports a change that widens access. One more host or customer on a list is daily work, and only remarked on. An entry
  * that takes in an old one and more, a wildcard, or a further right raises the tier.
  */
-import { isScalar, type DifferencePlace, type Scalar } from '../changes/differences.js'
+import { isScalar, type DifferencePlace, type ComparedScalar } from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
 import { memoized } from '../memoized.js'
 import type { Finding, Severity } from '../subject.js'
@@ -75,7 +75,7 @@ function isInDenyRule({ record, parent }: DifferencePlace): boolean {
   )
 }
 
-function entriesOf(values: readonly Scalar[] = []): readonly string[] {
+function entriesOf(values: readonly ComparedScalar[] = []): readonly string[] {
   return values.filter((value) => typeof value === 'string').filter((text) => text !== '')
 }
 

@@ -5,13 +5,13 @@ import {
   isRecord,
   type Differences,
   type Node,
-  type Scalar,
+  type ComparedScalar,
 } from '../changes/differences.js'
 
 const written = new WeakMap<Differences, ReadonlySet<string>>()
 
 /** Small numbers and switches recur by chance, so they count only together with their name. */
-function traitOf(key: string, value: Scalar): string {
+function traitOf(key: string, value: ComparedScalar): string {
   const text = String(value)
   return typeof value === 'string' && text.length > 5 ? text : `${key}=${text}`
 }

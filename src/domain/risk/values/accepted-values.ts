@@ -1,7 +1,7 @@
 /** The values that a setting had before, from the history of its path. */
 import { groupedBy } from '../../../base/grouped-by.js'
 import { differencesOf } from '../changes/compare.js'
-import type { ChangedLeaf, Scalar } from '../changes/differences.js'
+import type { ChangedLeaf, ComparedScalar } from '../changes/differences.js'
 import { isPlain } from '../changes/tree.js'
 import type { RiskEdit, PastChange } from '../subject.js'
 import { weightOfEdit } from '../weight.js'
@@ -9,7 +9,7 @@ import { weightOfEdit } from '../weight.js'
 export const didHarm = ({ outcome }: PastChange): boolean =>
   outcome === 'rolled-back' || outcome === 'blamed'
 
-export const scalarText = (value: Scalar): string => (value === null ? '' : String(value))
+export const scalarText = (value: ComparedScalar): string => (value === null ? '' : String(value))
 
 export function leafName({ path, inside }: Pick<ChangedLeaf, 'path' | 'inside'>): string {
   return inside === '' ? path : `${path}.${inside}`
@@ -46,7 +46,7 @@ export function acceptedValues(
   const byName = groupedBy(writes.reverse(), ({ leaf }) => leafName(leaf))
   return (leaf) => {
     const accepted: string[] = []
-    let last: Scalar | undefined
+    let last: ComparedScalar | undefined
     for (const write of [...(byName.get(leafName(leaf)) ?? []), { leaf, isHarmful: true }]) {
       const { before, after } = write.leaf
       if (before !== undefined && before !== last) accepted.push(scalarText(before))

@@ -3,7 +3,13 @@ import type { Hex16 } from '../../../core/approval/index.js'
 import { shortId } from '../../../base/short-id.js'
 import { requestCountsText } from '../requests/explain.js'
 import type { RequestHarm, ServiceRequests } from '../requests/types.js'
-import type { Counts, RollbackObstacle, RolloutVerdict, VerdictKind, VerdictRow } from '../types.js'
+import type {
+  HealthCounts,
+  RollbackObstacle,
+  RolloutVerdict,
+  VerdictKind,
+  VerdictRow,
+} from '../types.js'
 import { isBlaming } from './decide.js'
 
 const findings: Readonly<Record<VerdictKind, string>> = {
@@ -137,7 +143,7 @@ function tableText(row: VerdictRow): string {
   return sides.length === 0 ? '' : `Replicas ${sides.join('; ')}.`
 }
 
-function countsText(counts: Counts): string {
+function countsText(counts: HealthCounts): string {
   return (['healthy', 'failing', 'silent'] as const)
     .flatMap((state) => (counts[state] === 0 ? [] : `${counts[state]} ${state}`))
     .join(', ')

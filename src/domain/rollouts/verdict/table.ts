@@ -18,7 +18,7 @@ import {
 import { countsAgainst, type History } from '../blame.js'
 import { isAwaitingTurn, isTakingTurn } from '../known-replica.js'
 import type { ReplicaProgress } from '../replica-progress.js'
-import type { Counts } from '../types.js'
+import type { HealthCounts } from '../types.js'
 import { findHarm, type Harm } from './harm.js'
 import {
   isHealthyWith,
@@ -33,8 +33,8 @@ import {
 export const unwellShareMax = 1 / 10
 
 export interface VerdictTableRow {
-  readonly with: Counts
-  readonly without: Counts
+  readonly with: HealthCounts
+  readonly without: HealthCounts
   /** The replicas with the change that fail or are silent. */
   readonly failed: readonly ReplicaProgress[]
   /** When the first of them did. */
@@ -132,7 +132,7 @@ function currentReplicas(service: readonly ReplicaProgress[]): readonly ReplicaP
 }
 
 /** A replica that is starting is in none of the counts. */
-function count(replicas: readonly ReplicaProgress[], isHealthy = isRunning): Counts {
+function count(replicas: readonly ReplicaProgress[], isHealthy = isRunning): HealthCounts {
   const unhealthy = replicas.filter(isUnhealthy)
   const { length: silent } = unhealthy.filter((one) => isLost(one.unit) && !keepsCrashing(one))
   return { healthy: replicas.filter(isHealthy).length, failing: unhealthy.length - silent, silent }

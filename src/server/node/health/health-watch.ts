@@ -12,7 +12,7 @@ import { upperMedianOf } from '../../../base/numbers.js'
 import {
   breakWindowMs,
   examine,
-  HealthRecord,
+  SymptomRecord,
   majorityValue,
   type LinkVitals,
   type NodeDuty,
@@ -57,7 +57,7 @@ export class HealthWatch implements HealthPort {
   readonly #usualTrips: UsualTrips
   readonly #beats: HeartbeatGaps
   readonly #pace: AdaptiveTiming | null
-  readonly #records = new Map<NodeId, Record<NodeDuty, HealthRecord>>()
+  readonly #records = new Map<NodeId, Record<NodeDuty, SymptomRecord>>()
   readonly #failures = new FailureRecord()
   #vitals: ReadonlyMap<NodeId, Vitals> = new Map()
   #leader: NodeId | null = null
@@ -214,11 +214,11 @@ export class HealthWatch implements HealthPort {
     }
   }
 
-  #recordsOf(id: NodeId): Record<NodeDuty, HealthRecord> {
+  #recordsOf(id: NodeId): Record<NodeDuty, SymptomRecord> {
     let records = this.#records.get(id)
     if (records === undefined) {
       const nowMs = this.#options.clocks.clock.wallMs()
-      records = { serve: new HealthRecord(id, nowMs), lead: new HealthRecord(id, nowMs) }
+      records = { serve: new SymptomRecord(id, nowMs), lead: new SymptomRecord(id, nowMs) }
       this.#records.set(id, records)
     }
     return records

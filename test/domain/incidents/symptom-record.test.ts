@@ -1,5 +1,5 @@
 import t from 'tap'
-import { HealthRecord } from '../../../src/domain/incidents/index.js'
+import { SymptomRecord } from '../../../src/domain/incidents/index.js'
 import type { NodeFinding } from '../../../src/domain/incidents/node-health.js'
 
 const disk = (excess: number): NodeFinding => ({
@@ -8,8 +8,8 @@ const disk = (excess: number): NodeFinding => ({
   why: `${excess} times`,
 })
 
-function after(excesses: readonly number[]): HealthRecord {
-  const record = new HealthRecord('a', 0)
+function after(excesses: readonly number[]): SymptomRecord {
+  const record = new SymptomRecord('a', 0)
   for (const [at, excess] of excesses.entries()) record.examined([disk(excess)], 1_000 * (at + 1))
   return record
 }
@@ -54,7 +54,7 @@ await t.test('what is not measured any more speaks for health', (t) => {
 })
 
 await t.test('several are sorted, and the worst gives the score', (t) => {
-  const record = new HealthRecord('a', 0)
+  const record = new SymptomRecord('a', 0)
   const paused = { symptom: 'paused', excess: 9, why: 'it stands still' } as const
   for (let at = 0; at < 3; at += 1) record.examined([disk(1), paused], at)
   t.match(record.health, {
