@@ -89,7 +89,7 @@ export class Fleet extends MeasuredFleet<string> {
 
   async #supervise(plan: ReplicaPlan): Promise<void> {
     while (!this.#stop.signal.aborted) {
-      const child = fork(path.join(import.meta.dirname, 'unit.js'), [JSON.stringify(plan)])
+      const child = fork(path.join(import.meta.dirname, 'replica.js'), [JSON.stringify(plan)])
       this.#children.set(plan.name, child)
       await once(child, 'exit')
       await this.#pause(restartAfterMs)

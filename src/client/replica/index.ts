@@ -2,7 +2,7 @@
  * Decides which values a replica runs, for the library, `exec` and the file agent alike.
  *
  *     feed.ts ─► mirror.ts ─► snapshot ─┐
- *            record, health, turn, now ─┴► decision/decide.ts ─► action ─► unit.ts ─► program.ts
+ *            record, health, turn, now ─┴► decision/decide.ts ─► action ─► replica.ts ─► program.ts
  *
  * Read decision/decide.ts first. That folder is pure.
  */
