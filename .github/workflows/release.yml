@@ -20,7 +20,7 @@ env:
 jobs:
   # This job runs the code of dependencies, so its token can only read.
   build:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04 # 26.04 has no package qemu-user-static
     timeout-minutes: 120
     permissions:
       contents: read

@@ -92,6 +92,8 @@ spec:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
+          # A tainted machine would count as an empty one, and keep a pod pending.
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels: { app.kubernetes.io/name: countersign }
         - maxSkew: 1

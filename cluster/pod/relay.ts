@@ -61,6 +61,7 @@ async function isInvited({ headers }: IncomingMessage): Promise<boolean> {
 }
 
 async function serve(request: IncomingMessage, response: ServerResponse): Promise<number | null> {
+  if (request.url === '/healthz') return 200
   const [, route, id = ''] = /^\/founding\/(call|take|answer)\/?(.*)$/.exec(request.url ?? '') ?? []
   if (route === undefined || request.method !== 'POST') return 404
   if (!(await isInvited(request))) return 403

@@ -20,7 +20,7 @@ const everything = [
 ]
 const settingsOf = (settings: readonly string[]): string[] =>
   ['image.repository=registry.example.com/cs', ...settings].flatMap((one) => ['--set', one])
-const template = (settings: readonly string[], release = 'cs') =>
+const template = (settings: readonly string[], release = 'cs', ...more: readonly string[]) =>
   run(
     'helm',
     'template',
@@ -30,6 +30,7 @@ const template = (settings: readonly string[], release = 'cs') =>
     'space',
     '--kube-version=1.30.0',
     ...settingsOf(settings),
+    ...more,
   )
 
 const objectsIn = (text: string): readonly unknown[] =>
@@ -124,6 +125,29 @@ await t.test('every pod is restricted, bounded, and has no rights in Kubernetes'
     }
   }
   t.notMatch(template(['userId=0']).stdout, /runAsUser|fsGroup:/, 'OpenShift assigns the ids')
+  t.end()
+})
+
+await t.test('the ingress has a certificate, and a health check of the relay', { skip }, (t) => {
+  const url = 'url=https://page.example.com'
+  const hosts = ['page.example.com']
+  const tlsOf = (settings: readonly string[], ...more: readonly string[]): unknown =>
+    at(named(objectsIn(template(settings, 'cs', ...more).stdout), 'Ingress', 'cs'), 'spec.tls')
+  const openShift = '--api-versions=route.openshift.io/v1'
+  t.strictSame(tlsOf([url]), [{ hosts }])
+  t.strictSame(tlsOf([url], openShift), [{}])
+  t.strictSame(tlsOf([url, 'ingress.tlsSecret=tls'], openShift), [{ hosts, secretName: 'tls' }])
+  const relay = named(render(...everything), 'Deployment', 'cs-founding')
+  t.equal(at(relay, 'spec.template.spec.containers.0.readinessProbe.httpGet.path'), '/healthz')
+  t.end()
+})
+
+await t.test('it can be a conditional subchart, and ignores tainted machines', { skip }, (t) => {
+  const nodes = named(render('enabled=true'), 'StatefulSet', 'cs')
+  t.match(at(nodes, 'spec.template.spec.topologySpreadConstraints.0'), {
+    topologyKey: 'kubernetes.io/hostname',
+    nodeTaintsPolicy: 'Honor',
+  })
   t.end()
 })
 

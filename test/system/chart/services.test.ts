@@ -69,10 +69,15 @@ interface Chart {
   readonly recipe?: 'exec' | 'agent'
   readonly files?: Readonly<Record<string, string>>
   readonly set?: string
+  /** An API that the Kubernetes cluster has besides the usual ones. */
+  readonly api?: string
 }
 
 /** Throws what Helm says if it fails. */
-function render(t: Test, { workload, recipe: name = 'exec', files = {}, set }: Chart): Manifest[] {
+function render(
+  t: Test,
+  { workload, recipe: name = 'exec', files = {}, set, api }: Chart,
+): Manifest[] {
   const folder = t.testdir({
     'Chart.yaml': 'apiVersion: v2\nname: own\nversion: 1.0.0\n',
     'values.yaml': name === 'exec' ? execValues : agentValues,
@@ -89,6 +94,7 @@ function render(t: Test, { workload, recipe: name = 'exec', files = {}, set }: C
     writeFileSync(path.join(folder, file), text)
   }
   const words = ['template', folder, ...(set === undefined ? [] : ['--set', set])]
+  if (api !== undefined) words.push('--api-versions', api)
   const { status, stdout, stderr } = run('helm', ...words)
   if (status !== 0) throw new Error(stderr)
   return objectsIn(stdout)
@@ -154,6 +160,15 @@ await t.test(
     t.end()
   },
 )
+
+await t.test('the copy gets a user id, unless OpenShift assigns one', { skip }, (t) => {
+  const workload = plain('exec', [], { command: ['./server'] }, { securityContext: {} })
+  const copyIn = (objects: readonly Manifest[]): string =>
+    JSON.stringify(podOf(objects)?.spec['initContainers'])
+  t.match(copyIn(render(t, { workload })), '"runAsUser":1000')
+  t.notMatch(copyIn(render(t, { workload, api: 'security.openshift.io/v1' })), 'runAsUser')
+  t.end()
+})
 
 await t.test('what the team has stays, and staging gets only its own Secret', { skip }, (t) => {
   const own = {

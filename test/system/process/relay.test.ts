@@ -92,6 +92,7 @@ await t.test('the founder waits for a relay that has her invitation', async (t) 
   await first.kill()
   t.equal((await post('take', '{}', 'cs1other')).status, 403)
   t.equal((await post('../status', '{}')).status, 404)
+  t.equal((await fetch(`http://${relayHost}:7400/healthz`)).status, 200, 'a probe needs none')
 })
 
 await t.test('somebody with the invitation cannot answer in her place', async (t) => {

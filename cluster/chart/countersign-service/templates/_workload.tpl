@@ -40,6 +40,7 @@ Renders the caller's workload, lets the template `.add` edit it, and prints it w
 {{- end -}}
 
 {{- $parts := dict "image" $image "service" $service "pod" $pod "container" $container -}}
+{{- $_ := set $parts "assignsIds" (.root.Capabilities.APIVersions.Has "security.openshift.io/v1") -}}
 {{- $shared := include "countersign.shared" $parts | fromYaml -}}
 {{- $_ := set $pod "initContainers" (append ($pod.initContainers | default list) $shared.copy) -}}
 {{- $_ = set $pod "volumes" (concat ($pod.volumes | default list) $shared.volumes) -}}
@@ -66,8 +67,8 @@ copy:
     {{- range $name, $value := $inherited }}
     {{ $name }}: {{ toJson $value }}
     {{- end }}
-    {{- if not (or (hasKey $ofPod "runAsUser") (hasKey $inherited "runAsUser")) }}
-    # Kubernetes can verify runAsNonRoot only for a user that is a number.
+    {{- if not (or (hasKey $ofPod "runAsUser") (hasKey $inherited "runAsUser") .assignsIds) }}
+    # Kubernetes can verify runAsNonRoot only for a user that is a number. OpenShift assigns one, and refuses ours.
     runAsUser: 1000
     {{- end }}
   volumeMounts:

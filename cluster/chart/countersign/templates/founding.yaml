@@ -38,8 +38,9 @@ spec:
           command: [node, dist/cluster/pod/relay.js, /founding/invitation, 0.0.0.0, '7400']
           ports:
             - { name: relay, containerPort: 7400 }
+          # GKE's ingress copies this probe for its own check. Without one over HTTP, it would ask for /.
           readinessProbe:
-            tcpSocket: { port: relay }
+            httpGet: { path: /healthz, port: relay }
             periodSeconds: 2
           {{- include "countersign.smallResources" . | nindent 10 }}
           volumeMounts:

@@ -12,10 +12,15 @@ spec:
   ingressClassName: {{ quote . }}
   {{- end }}
   tls:
+    {{- if .Values.ingress.tlsSecret }}
     - hosts: [{{ quote $host }}]
-      {{- with .Values.ingress.tlsSecret }}
-      secretName: {{ quote . }}
-      {{- end }}
+      secretName: {{ quote .Values.ingress.tlsSecret }}
+    {{- else if .Capabilities.APIVersions.Has "route.openshift.io/v1" }}
+    # OpenShift makes no route for a host without a Secret. An empty entry asks for its default certificate.
+    - {}
+    {{- else }}
+    - hosts: [{{ quote $host }}]
+    {{- end }}
   rules:
     - host: {{ quote $host }}
       http:

@@ -96,6 +96,8 @@ spec:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: {{ .Values.whenUnsatisfiable }}
+          # A tainted machine would count as an empty one, and keep a pod pending.
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels: { app.kubernetes.io/name: {{ $name }} }
         - maxSkew: 1
