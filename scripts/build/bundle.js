@@ -78,7 +78,7 @@ const inBrowser = {
  */
 const viewGroups = [
   { name: 'main', tags: ['$initial'], priority: 2 },
-  { name: 'review', test: /[\\/]web[\\/]views[\\/]change\.tsx$/, priority: 1 },
+  { name: 'review', test: /[\\/]web[\\/]changes[\\/]change\.tsx$/, priority: 1 },
 ]
 
 const page = path.join('src', 'web')

@@ -321,7 +321,7 @@ export const changeRows: readonly Row[] = [
   },
   {
     name: 'bad samples, blame, and the automatic rollback',
-    covers: ['Signals.Post', 'signals', 'detector', 'incidents'],
+    covers: ['Signals.Post', 'signals', 'watched-metrics', 'detector', 'incidents'],
     before: async (driver) => {
       for (let sample = 0; sample < 4; sample += 1) await postErrors(driver, 0)
       await driver.carry({ [fresh(guardedPrefix)]: 1 })
