@@ -7,7 +7,8 @@ import {
   type Hex16,
   type Path,
 } from '../../core/approval/index.js'
-import { badInput, usage } from '../../base/failures.js'
+import { CountersignError } from '../../base/errors.js'
+import { badInput, usage, withAdvice } from '../../base/failures.js'
 import { pushAll } from '../../base/lists.js'
 import { counted } from '../../base/wording.js'
 import { groupedBy } from '../../base/grouped-by.js'
@@ -27,10 +28,12 @@ import {
   lostLines,
   placesToRewrite,
   planRewrite,
+  quotaNext,
   refuseHeldBack,
   requestOfRewrite,
   rewriteBefore,
   splitLayout,
+  withoutNeedless,
 } from '../../tasks/file-sync/index.js'
 import type { CountersignClient, ProposedOp } from '../../client/api/index.js'
 import type { Output } from '../output.js'
@@ -76,8 +79,18 @@ export async function proposeAfterRewrites(
     composeChange(client, afterRewrites(request, earlier), author)
   const { result } = await previewMessage(client, (await compose()).message, signer)
   const places = result.kind === 'refused' ? placesToRewrite(result.refusal) : []
-  if (places.length === 0) return proposeChange(session, compose)
-  return proposePlan(session, rewriteBefore(request), await planFor(places), compose)
+  if (result.kind !== 'refused' || places.length === 0) return proposeChange(session, compose)
+  const plan = withoutNeedless(await planFor(places), result.refusal)
+  return proposePlan(session, rewriteBefore(request), plan, compose).catch(sayHowToGoOn)
+}
+
+function sayHowToGoOn(thrown: unknown): never {
+  const isFull =
+    thrown instanceof CountersignError &&
+    thrown.code === 'QUOTA_EXCEEDED' &&
+    thrown.details['quota'] !== 'perDay'
+  if (!isFull) throw thrown
+  throw withAdvice(thrown, `${quotaNext} Then run this command again: it proposes what is left.`)
 }
 
 async function proposePlan(

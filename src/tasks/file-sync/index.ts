@@ -64,7 +64,7 @@ export { temporaryLines } from './compare/temporary-settings.js'
 export { hasOwnFiles, conversionsOf } from './read/converted-flags.js'
 export { leftOutText, idleText } from './propose/idle-text.js'
 export type { PreparedChange } from './propose/prepare-changes.js'
-export { quotaUsedUp, type Quota } from './propose/quota.js'
+export { quotaNext, quotaUsedUp, type Quota } from './propose/quota.js'
 export { prepareImport, type PreparedImport } from './propose/prepare-import.js'
 export {
   sendImport,
@@ -78,6 +78,7 @@ export { retryingConflicts } from './propose/conflicts.js'
 export {
   afterRewrites,
   placesToRewrite,
+  withoutNeedless,
   refuseHeldBack,
   requestOfRewrite,
   rewriteBefore,

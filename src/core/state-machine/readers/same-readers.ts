@@ -183,10 +183,7 @@ export function placesToRewrite(
   after: Readership,
 ): readonly string[] {
   // A whole file is named, because naming a part of it would take that part out of its layout.
-  const own = splits
-    .flatMap(({ paths }) => paths)
-    .map((path) => path.slice(0, path.lastIndexOf('/') + 1))
-  const files = [...new Set(own)].map(
+  const files = foldersOfSplits(splits).map(
     (folder) => foldersOver(folder).find((over) => entries.has(layoutPathOf(over))) ?? folder,
   )
   const all = new Set(files)
@@ -201,6 +198,11 @@ export function placesToRewrite(
     .filter((glob) => folders.some((folder) => dividesFolder(glob, folder)))
     .map((glob) => (isFolderGlob(glob) ? glob.slice(0, -2) : glob))
   return [...new Set([...folders, ...parting])].sort(compareCodeUnits)
+}
+
+export function foldersOfSplits(splits: readonly Split[]): readonly string[] {
+  const paths = splits.flatMap(({ paths }) => paths)
+  return [...new Set(paths.map((path) => path.slice(0, path.lastIndexOf('/') + 1)))]
 }
 
 function globsOnlyIn(one: Readership, other: Readership): readonly Glob[] {

@@ -2,7 +2,7 @@
 import { limits, type Hex16 } from '../../../core/approval/index.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import type { Refusal } from '../../../base/errors.js'
-import { badInput } from '../../../base/failures.js'
+import { badInput, failure } from '../../../base/failures.js'
 import { shortId } from '../../../base/short-id.js'
 import { partMark } from '../../../base/stored-marks.js'
 import { listOf, textOf } from '../../../base/unknown-json.js'
@@ -15,6 +15,22 @@ const usualTitle = 'Write the same values again'
 /** Returns the places that must be written again before the nodes accept what they have refused. */
 export function placesToRewrite({ details }: Refusal): readonly string[] {
   return listOf(details?.['rewrite']).map((place) => textOf(place))
+}
+
+/**
+ * Leaves out what no reader needs, such as what an earlier run has written again. The changes that move names between
+ * layouts stay, because each relies on the others.
+ */
+export function withoutNeedless(plan: RewritePlan, { details }: Refusal): RewritePlan {
+  const folders = new Set(listOf(details?.['folders']))
+  if (folders.size === 0) return plan
+  const rewrites = plan.rewrites.filter(
+    ({ ops, takesNames, losesNames }) =>
+      takesNames ||
+      losesNames ||
+      ops.some(({ path }) => folders.has(path.slice(0, path.lastIndexOf('/') + 1))),
+  )
+  return { ...plan, rewrites }
 }
 
 /** Returns the texts of the rewrites that free readers of what `hiding` would hide. */
@@ -40,6 +56,8 @@ export function requestOfRewrite(
   // That a path is asserted to be missing tells the nodes that its deletion is no mistake.
   const missing = ops.filter(({ path, action }) => action === 'delete' && !existing.has(path))
   const awaited = earlier.filter((_, at) => losesNames && rewrites[at]?.takesNames === true)
+  if (awaited.length > limits.dependsOnMax)
+    throw failure('QUOTA_EXCEEDED', `A change can wait for at most ${limits.dependsOnMax} others.`)
   return {
     ...request,
     ops,
