@@ -8,6 +8,7 @@ import {
 } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shellWord } from '../../base/shell-word.js'
+import { counted } from '../../base/wording.js'
 import { readRestrictions, type AuthorAccess } from '../../client/changes/index.js'
 import { chooseRecipients } from '../../client/api/in-browser.js'
 import type { SealedContent } from '../../client/api/index.js'
@@ -98,19 +99,26 @@ async function search(
   const client = await access.client()
   const cluster = await access.cluster()
   const found = await searchSecrets(client, { ...cluster, signal })
+  const isCutShort = signal.aborted
   const staying = found.services.filter(
     ({ name, status }) => status !== 'removed' && !leaver.ids.includes(name),
   )
-  const secrets = secretsSeenBy(found, leaver).map(({ path, content, why }) => ({
-    path,
-    why,
-    command: isWithin(leaver.folders, path) ? null : rotationOf(path, content, staying),
-  }))
+  const seen = secretsSeenBy(found, leaver)
+  // That the search did not get to a secret is no reason to rotate it.
+  const secrets = seen
+    .filter(({ why }) => !isCutShort || why !== 'unknown')
+    .map(({ path, content, why }) => ({
+      path,
+      why,
+      command: isWithin(leaver.folders, path) ? null : rotationOf(path, content, staying),
+    }))
+  const unread = seen.length - secrets.length
   const hidden = found.hiddenFrom((await access.author()).person)
   const gaps = [
     hidden.length > 0 &&
       `You may not read ${hidden.join(', ')}, so secrets may be missing here. Let one of their readers run \`countersign sealed list\`.`,
-    signal.aborted && 'The search ran out of time. `countersign sealed list` searches for longer.',
+    isCutShort &&
+      `The search ran out of time${unread > 0 ? `, so ${leaver.name} may also have seen ${counted(unread, 'secret')} that it did not finish` : ''}. \`countersign sealed list\` searches for longer.`,
   ]
   return { secrets, keyFolders: found.keyFolders, gaps: gaps.filter((gap) => gap !== false) }
 }

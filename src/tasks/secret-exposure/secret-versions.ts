@@ -29,6 +29,8 @@ interface Proposed extends SecretVersion {
 /** Its lists must have all paths of each change. */
 export type HistoryClient = Pick<ClusterReads, 'history' | 'listChanges' | 'getChange'>
 
+type Writes = Awaited<ReturnType<HistoryClient['history']>>
+
 /** A node limits the concurrent requests of one caller. */
 export const pathsAtOnce = 4
 
@@ -37,6 +39,9 @@ export class SecretVersions {
   readonly #client: HistoryClient
   readonly #clusterId: Hex32
   readonly #read: { readonly signal: AbortSignal }
+  /** The ids of all changes by their paths, or undefined if the list did not arrive. */
+  readonly changesAt: Promise<ReadonlyMap<Path, readonly Hex16[]> | undefined>
+  readonly #writes = new Map<Path, Promise<Writes | undefined>>()
   readonly #paths = new Map<Path, Promise<SecretHistory>>()
   readonly #changes = new Map<Hex16, Promise<readonly Proposed[] | undefined>>()
 
@@ -44,6 +49,12 @@ export class SecretVersions {
     this.#client = client
     this.#clusterId = clusterId
     this.#read = { signal }
+    this.changesAt = this.#listChanges().catch(ignoreFailure)
+  }
+
+  /** The writes tell the most, so they are read while the list of all changes, which can be long, is on its way. */
+  async readWrites(paths: readonly Path[]): Promise<void> {
+    await mapInGroups(paths, (path) => this.#writesAt(path), pathsAtOnce)
   }
 
   at(path: Path): Promise<SecretHistory> {
@@ -52,17 +63,28 @@ export class SecretVersions {
     return found
   }
 
+  /** A withdrawn change counts too, because somebody else can propose its ciphertext again. */
+  async #listChanges(): Promise<ReadonlyMap<Path, readonly Hex16[]>> {
+    const { value } = await this.#client.listChanges(this.#read)
+    const pairs = value.flatMap(({ changeId, paths }) => paths.map((path) => ({ changeId, path })))
+    const groups = [...groupedBy(pairs, ({ path }) => path)]
+    return new Map(groups.map(([path, some]) => [path, some.map(({ changeId }) => changeId)]))
+  }
+
+  #writesAt(path: Path): Promise<Writes | undefined> {
+    const found =
+      this.#writes.get(path) ?? this.#client.history(path, this.#read).catch(ignoreFailure)
+    this.#writes.set(path, found)
+    return found
+  }
+
   async #readPath(path: Path): Promise<SecretHistory> {
-    const [history, listed] = await Promise.all([
-      this.#client.history(path, this.#read).catch(ignoreFailure),
-      // A withdrawn change counts too, because somebody else can propose its ciphertext again.
-      this.#client.listChanges({ prefix: path, ...this.#read }).catch(ignoreFailure),
-    ])
+    const [history, listed] = await Promise.all([this.#writesAt(path), this.changesAt])
     const writes = history?.value ?? []
     const ids = [
-      ...writes.filter(({ content }) => content.kind === 'sealed'),
-      ...(listed?.value ?? []).filter(({ paths }) => paths.includes(path)),
-    ].flatMap(({ changeId }) => changeId || [])
+      ...writes.flatMap(({ content, changeId }) => (content.kind === 'sealed' && changeId) || []),
+      ...(listed?.get(path) ?? []),
+    ]
     const changes = await mapInGroups([...new Set(ids)], (id) => this.#proposedIn(id), pathsAtOnce)
     const written = writes.flatMap(({ content, author: by, at, modRevision: index }) => {
       if (content.kind === 'deleted') return []

@@ -12,7 +12,6 @@ import {
   type Ms,
   type Path,
 } from '../../core/approval/index.js'
-import { ignoreFailure } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import type { SealedContent } from '../../client/api/index.js'
@@ -57,14 +56,14 @@ export async function whoHasSeen(
 ): Promise<readonly Exposure[]> {
   if (secrets.length === 0) return []
   const history = new SecretVersions(client, clusterId, signal)
-  // The secrets' own paths tell the most, so they come before the list of all changes, which can be long.
-  await mapInGroups(secrets, ({ path }) => history.at(path), pathsAtOnce)
-  const changes = await client.listChanges({ signal }).catch(ignoreFailure)
-  const namesakes = groupedBy([...new Set(changes?.value.flatMap(({ paths }) => paths))], nameOf)
+  const paths = secrets.map(({ path }) => path)
+  await history.readWrites(paths)
+  // The secrets' own paths tell more than their namesakes, so they come first.
+  await mapInGroups(paths, (path) => history.at(path), pathsAtOnce)
+  const namesakes = namesakesIn(history, [...((await history.changesAt)?.keys() ?? [])])
   const answer = async ({ path, content }: Secret): Promise<Exposure> => {
     const { versions, isComplete } = await readRelated(history, path, namesakes)
-    const isHistoryComplete = isComplete && changes !== undefined
-    return { ...compareVersions(content, versions), isHistoryComplete }
+    return { ...compareVersions(content, versions), isHistoryComplete: isComplete }
   }
   return mapInGroups(secrets, answer, pathsAtOnce)
 }
@@ -72,11 +71,45 @@ export async function whoHasSeen(
 const nameOf = (path: Path): string => path.slice(path.lastIndexOf('/'))
 const withoutEnvironment = (path: Path): string => path.slice(path.indexOf('/', 1))
 
+/** The paths that end in one name. */
+interface Namesakes {
+  /** By each key for which they were ever sealed, and by their path without the environment. */
+  readonly byTie: ReadonlyMap<string, readonly { readonly path: Path }[]>
+  readonly isComplete: boolean
+}
+
+/** Hundreds of services can have a secret of one name, so each name is indexed once. */
+function namesakesIn(
+  history: SecretVersions,
+  all: readonly Path[],
+): (path: Path) => Promise<Namesakes> {
+  const byName = groupedBy(all, nameOf)
+  const known = new Map<string, Promise<Namesakes>>()
+  async function index(name: string): Promise<Namesakes> {
+    const ties: { readonly path: Path; readonly tie: string }[] = []
+    let isComplete = true
+    for (const path of byName.get(name) ?? []) {
+      const found = await history.at(path)
+      isComplete &&= found.isComplete
+      for (const tie of tiesOf(path, found.versions.flatMap(keysOf))) ties.push({ path, tie })
+    }
+    return { byTie: groupedBy(ties, ({ tie }) => tie), isComplete }
+  }
+  return (path) => {
+    const found = known.get(nameOf(path)) ?? index(nameOf(path))
+    known.set(nameOf(path), found)
+    return found
+  }
+}
+
+const tiesOf = (path: Path, keys: readonly string[]): ReadonlySet<string> =>
+  new Set([...keys, withoutEnvironment(path)])
+
 /** A ciphertext is bound to its path, so a rename, a promotion and a move to a shared prefix all seal it again. */
 async function readRelated(
   history: SecretVersions,
   start: Path,
-  namesakes: ReadonlyMap<string, readonly Path[]>,
+  namesakesOf: (path: Path) => Promise<Namesakes>,
 ): Promise<SecretHistory> {
   const related = new Set([start])
   const versions: SecretVersion[] = []
@@ -89,13 +122,12 @@ async function readRelated(
       for (const deleted of version.deleted) related.add(deleted)
     }
     related.add(listOfPart(path) ?? path)
-    const keys = new Set(own.versions.flatMap(keysOf))
-    for (const other of keys.size === 0 ? [] : (namesakes.get(nameOf(path)) ?? [])) {
-      const found = await history.at(other)
-      isComplete &&= found.isComplete
-      const sharesKey = found.versions.flatMap(keysOf).some((key) => keys.has(key))
-      if (sharesKey || withoutEnvironment(other) === withoutEnvironment(path)) related.add(other)
-    }
+    const keys = own.versions.flatMap(keysOf)
+    if (keys.length === 0) continue
+    const namesakes = await namesakesOf(path)
+    isComplete &&= namesakes.isComplete
+    for (const tie of tiesOf(path, keys))
+      for (const other of namesakes.byTie.get(tie) ?? []) related.add(other.path)
   }
   return { versions, isComplete }
 }

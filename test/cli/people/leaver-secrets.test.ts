@@ -1,4 +1,5 @@
 // @integration
+import { once } from 'node:events'
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { valueOf } from '../../../src/client/api/index.js'
@@ -126,6 +127,36 @@ await t.test('a removal names the secrets, with a command that rotates them', as
   const command = secrets[0]?.command.replace('countersign ', '').replace('/e ', '/e=long ') ?? ''
   await seal(`${command} --as bob`)
   t.equal(await seen('/prod/shared/e'), 'bob,shop||alice,till')
+})
+
+await t.test('the changes are listed once, however many secrets there are', async (t) => {
+  const lists = t.capture(client, 'listChanges', client.listChanges.bind(client))
+  const { values } = (await cs('sealed list --json')).json.result
+  t.ok((values as unknown[]).length > 1)
+  t.equal(lists().length, 1)
+})
+
+await t.test('a search that runs out of time lists only what it has found', async (t) => {
+  const history = client.history.bind(client)
+  t.teardown(() => {
+    client.history = history
+  })
+  client.history = async (at, query) => {
+    if (at !== '/prod/till/b' || query?.signal === undefined) return history(at, query)
+    await once(query.signal, 'abort')
+    throw new CountersignError('UNREACHABLE', 'No answer.')
+  }
+  // The signal's timer does not keep the process running, as a connection would.
+  const running = setInterval(() => undefined, 1000)
+  const { stderr } = await cs('person remove alice --as bob').finally(() => {
+    clearInterval(running)
+  })
+  t.notMatch(stderr, '/prod/till/b:')
+  t.match(stderr, /shop\/\w+: alice (has seen|may have seen) it/)
+  t.match(
+    stderr,
+    /ran out of time, so alice may also have seen \d+ secrets? that it did not finish/,
+  )
 })
 
 await t.test('what cannot be looked up is said, and holds up no removal', async (t) => {
