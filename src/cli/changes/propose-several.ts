@@ -58,6 +58,12 @@ export async function proposeRewrite(
   }
   const client = await session.client()
   const plan = await planRewrite(client, (await session.cluster()).clusterId, places)
+  if (plan.entries.length === 0) {
+    throw badInput(
+      `There are no values to write again at ${places.join(', ')}.`,
+      'Give a prefix that ends with a slash. A glob with * selects nothing, and only keeps its paths apart.',
+    )
+  }
   for (const place of places.filter((one) => one.endsWith('/')))
     await warnOfUnreadable(session, place)
   return proposePlan(session, request, plan)

@@ -54,7 +54,8 @@ export class SecretVersions {
 
   /** The writes tell the most, so they are read while the list of all changes, which can be long, is on its way. */
   async readWrites(paths: readonly Path[]): Promise<void> {
-    await mapInGroups(paths, (path) => this.#writesAt(path), pathsAtOnce)
+    const reading = mapInGroups(paths, (path) => this.#writesAt(path), pathsAtOnce)
+    await Promise.all([reading, this.changesAt])
   }
 
   at(path: Path): Promise<SecretHistory> {

@@ -3,6 +3,7 @@
 import path from 'node:path'
 import t from 'tap'
 import { generateIdentity } from '../../../src/client/api/index.js'
+import { featureLevelMax } from '../../../src/core/approval/index.js'
 import { shownByReceipt } from '../../../src/domain/queries/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run } from '../terminal.js'
@@ -197,6 +198,38 @@ for (const level of [15, 16]) {
     t.strictSame(await unverifiable(), [])
   })
 }
+
+const services = ['cart', 'till'].map((id) => {
+  const scope = [`/prod/${id}/**`]
+  const person = { id, kind: 'service', displayName: id, status: 'active', scope }
+  return `--set /sys/people/${id}=${JSON.stringify(person)}`
+})
+
+await t.test('--private does not repeat a rewrite that is in its stages', async (t) => {
+  const { carry, signed, reads } = await foundedAt(featureLevelMax)
+  await carry(`propose --title Services ${services.join(' ')}`)
+  await carry('propose --title Both --set /prod/cart/a=1 --set /prod/till/a=1')
+  await carry('propose --title Rules --set-file /sys/policies/careful=staged.json')
+  const [staged = ''] = await carry('propose --rewrite /prod/cart/ --rollback inverse')
+  t.ok(reads.change(staged)?.rollout)
+  const { changes } = (await signed('propose --private')).json.result
+  t.strictSame(
+    (changes as { changeId: string }[]).map(({ changeId }) => reads.change(changeId)?.paths),
+    [['/prod/till/a'], ['/sys/readers/private']],
+  )
+})
+
+await t.test('--private says what it waits for, if no value is left to write again', async (t) => {
+  const { carry, signed } = await foundedAt(featureLevelMax)
+  await carry(`propose --title Services ${services.join(' ')}`)
+  await carry('propose --title Both --set /prod/cart/a=1 --set /prod/till/old/a=1')
+  await carry('propose --rewrite /prod/cart/')
+  await carry('propose --title Delete --delete /prod/till/old/a --rollback inverse')
+  t.match((await signed('propose --private')).json.error, {
+    code: 'SPLITS_CHANGE',
+    message: 'Wait until it can no longer be rolled back',
+  })
+})
 
 await t.test('--rewrite refuses what it cannot write again', async (t) => {
   const { signed } = await foundedAt(16)

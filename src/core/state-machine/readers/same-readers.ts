@@ -183,7 +183,7 @@ export function placesToRewrite(
   after: Readership,
 ): readonly string[] {
   // A whole file is named, because naming a part of it would take that part out of its layout.
-  const files = foldersOfSplits(splits).map(
+  const files = ownFoldersOf(splits.flatMap(({ paths }) => paths)).map(
     (folder) => foldersOver(folder).find((over) => entries.has(layoutPathOf(over))) ?? folder,
   )
   const all = new Set(files)
@@ -200,10 +200,9 @@ export function placesToRewrite(
   return [...new Set([...folders, ...parting])].sort(compareCodeUnits)
 }
 
-export function foldersOfSplits(splits: readonly Split[]): readonly string[] {
-  const paths = splits.flatMap(({ paths }) => paths)
-  return [...new Set(paths.map((path) => path.slice(0, path.lastIndexOf('/') + 1)))]
-}
+export const ownFoldersOf = (paths: readonly Path[]): readonly string[] => [
+  ...new Set(paths.map((path) => path.slice(0, path.lastIndexOf('/') + 1))),
+]
 
 function globsOnlyIn(one: Readership, other: Readership): readonly Glob[] {
   const grantsOf = ({ documents, scopes }: Readership): readonly (readonly [Glob, string])[] => [

@@ -166,11 +166,7 @@ async function readSelected(
       if (entry !== undefined && !isSystemPath(entry.path)) entries.set(entry.path, entry)
     }
   }
-  if (entries.size > 0) return entries
-  throw badInput(
-    `There are no values to write again at ${places.join(', ')}.`,
-    'Give a prefix that ends with a slash. A glob with * selects nothing, and only keeps its paths apart.',
-  )
+  return entries
 }
 
 /** An unchanged write has the same object before and after. */

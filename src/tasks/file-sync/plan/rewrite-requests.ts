@@ -22,8 +22,8 @@ export function placesToRewrite({ details }: Refusal): readonly string[] {
  * layouts stay, because each relies on the others.
  */
 export function withoutNeedless(plan: RewritePlan, { details }: Refusal): RewritePlan {
-  const folders = new Set(listOf(details?.['folders']))
-  if (folders.size === 0) return plan
+  if (details?.['folders'] === undefined) return plan
+  const folders = new Set(listOf(details['folders']))
   const rewrites = plan.rewrites.filter(
     ({ ops, takesNames, losesNames }) =>
       takesNames ||
