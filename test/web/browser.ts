@@ -1,5 +1,4 @@
 /** The status page of a fake node in a real browser. */
-import { accessSync, constants } from 'node:fs'
 import path from 'node:path'
 import axe from 'axe-core'
 import { chromium, type Browser, type Page, type Request } from 'playwright-core'
@@ -7,6 +6,7 @@ import t, { type Test } from 'tap'
 import { startStatus } from '../../src/server/api/status-port/index.js'
 import type { StatusOptions, StatusServer } from '../../src/server/api/status-port/server.js'
 import type { MessagesPort } from '../../src/server/api/status-port/changes/signing-routes.js'
+import { load } from '../repo/runner-scripts.js'
 import { FakeNode, type FakeChange } from '../support/fake-admin-node.js'
 
 export interface PageHarness {
@@ -36,18 +36,9 @@ t.after(() => browser.close())
 
 /** Launches a browser with a temporary profile. */
 async function launch(): Promise<Browser> {
-  const executablePath =
-    process.env['CHROMIUM_PATH'] ?? process.env['CHROMIUM'] ?? '/usr/bin/chromium'
-  try {
-    accessSync(executablePath, constants.X_OK)
-  } catch {
-    throw new Error(
-      `There is no Chromium at ${executablePath}. Install it (apt-get install chromium), ` +
-        'or set CHROMIUM_PATH to its program.',
-    )
-  }
+  const { findChromium } = (await load('test/chromium.js')) as { findChromium: () => string }
   return chromium.launch({
-    executablePath,
+    executablePath: findChromium(),
     args: [
       '--no-sandbox',
       '--disable-gpu',
