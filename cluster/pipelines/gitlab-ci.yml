@@ -12,12 +12,15 @@ spec:
   inputs:
     image:
       description: The image with its digest, NAME@sha256:...
+      type: string
       default: ''
     reason:
       description: For the approvers
+      type: string
       default: ''
     again:
       description: Only to ask again or to go back. The id of the change that the error named
+      type: string
       default: ''
 ---
 include:

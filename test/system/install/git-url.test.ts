@@ -84,7 +84,11 @@ await t.test('nodes with their own keys approve a change and an artifact', async
     "--path '/prod/**' --path '/deployments/**'",
   ]
   await shell('office', `countersign init --yes ${founding.join(' ')}`)
-  t.equal(await shell('office', "grep -rl 'PRIVATE KEY' .countersign"), '.countersign/ca.key.pem\n')
+  t.equal(
+    await shell('office', "grep -rl 'PRIVATE KEY' .countersign | sort"),
+    '.countersign/ca.key.pem\n.countersign/reporter.key.pem\n',
+    'no key of a person or a node',
+  )
   await shell('office', 'mv *.key.pem .countersign/people/')
 
   const stops: (() => Promise<unknown>)[] = []
@@ -113,7 +117,7 @@ await t.test('nodes with their own keys approve a change and an artifact', async
 
     const propose = 'countersign propose --as alice --set /prod/timeout_ms=2500 --title Raise --yes'
     await approve(changeIn(await shell('office', `${propose} --json`)))
-    t.equal(await shell('office', 'countersign get /prod/timeout_ms'), '2500\n')
+    t.equal(await shell('office', 'countersign get /prod/timeout_ms --as alice'), '2500\n')
 
     await writeFile(path.join(root, 'office', 'shop.tar'), 'the artifact')
     const gate = 'countersign gate shop.tar --for prod/shop --as alice --yes'
