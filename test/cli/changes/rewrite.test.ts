@@ -39,6 +39,10 @@ const workingDirectory = t.testdir({
     ],
   }),
   'staged.json': JSON.stringify({ format: 1, rules: [careful] }),
+  'slow.json': JSON.stringify({
+    format: 1,
+    rules: [{ ...careful, stages: careful.stages.map(({ share }) => ({ share, bake: '1h' })) }],
+  }),
   'promoted.json': JSON.stringify({ format: 1, rules: [{ ...careful, promote }] }),
 })
 const restrict = (glob: string): string =>
@@ -209,7 +213,7 @@ await t.test('--private does not repeat a rewrite that is in its stages', async 
   const { carry, signed, reads } = await foundedAt(featureLevelMax)
   await carry(`propose --title Services ${services.join(' ')}`)
   await carry('propose --title Both --set /prod/cart/a=1 --set /prod/till/a=1')
-  await carry('propose --title Rules --set-file /sys/policies/careful=staged.json')
+  await carry('propose --title Rules --set-file /sys/policies/careful=slow.json')
   const [staged = ''] = await carry('propose --rewrite /prod/cart/ --rollback inverse')
   t.ok(reads.change(staged)?.rollout)
   const { changes } = (await signed('propose --private')).json.result
