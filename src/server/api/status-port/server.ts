@@ -50,7 +50,12 @@ import { liveStreams } from './page/live-streams.js'
 import { OtherNodes, touchedBy, type AskOtherNode } from './page/live.js'
 import { addLoginRoutes, sessionIn } from './people/login-routes.js'
 import { createMetrics } from '../metrics/index.js'
-import { openPagePort, refuseUnlessPrivate, type PagePortOptions } from './page/page-port.js'
+import {
+  openPagePort,
+  refuseUnlessPrivate,
+  type PagePort,
+  type PagePortOptions,
+} from './page/page-port.js'
 import { auditLogGuard, pageReaders } from './page/page-reader.js'
 import { addPageRoutes } from './page-routes.js'
 import { addRoutes, routes } from './routes.js'
@@ -119,16 +124,18 @@ export interface StatusServer {
 export async function startStatus(options: StatusOptions): Promise<StatusServer> {
   const server = createStatusServer(options)
   if (options.tls !== undefined) answerTlsToo(server, options.tls)
-  const url = await listenOn(server, options.listen, 'status')
+  let page: PagePort | undefined
+  const close = (): Promise<void> => {
+    page?.close()
+    return server.close()
+  }
   try {
-    const page = options.page && (await openPagePort(server, options.node, options.page))
-    const close = (): Promise<void> => {
-      page?.close()
-      return server.close()
-    }
-    return { url, pagePort: page?.port, close }
+    await server.ready()
+    // The page's port opens first, because a balancer sends browsers there once `/readyz` answers.
+    page = options.page && (await openPagePort(server, options.node, options.page))
+    return { url: await listenOn(server, options.listen, 'status'), pagePort: page?.port, close }
   } catch (thrown) {
-    await server.close()
+    await close()
     throw thrown
   }
 }

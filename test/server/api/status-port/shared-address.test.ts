@@ -5,6 +5,7 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from 'node:tls'
 import t from 'tap'
+import { reservePort } from '../../../../cluster/testing/harness/ports.js'
 import { createStatusServer, startStatus } from '../../../../src/server/api/status-port/server.js'
 import { run } from '../../../cli/terminal.js'
 import { FakeNode } from '../../../support/fake-admin-node.js'
@@ -52,6 +53,22 @@ await t.test('a new certificate is taken once its key is there too', async (t) =
 await t.test('a node does not start with a certificate that does not fit its key', async (t) => {
   const page = { listen, tls: () => Promise.resolve({ ...first, key: second.key }) }
   await t.rejects(startStatus({ node: new FakeNode(), listen, page }), { code: 'CONFIG_INVALID' })
+})
+
+await t.test("no probe is answered while the page's port is still closed", async (t) => {
+  const address = `127.0.0.1:${await reservePort()}`
+  const probe = (): Promise<boolean> =>
+    fetch(`http://${address}/healthz`).then(
+      ({ ok }) => ok,
+      () => false,
+    )
+  const tls = async () => {
+    t.equal(await probe(), false)
+    return first
+  }
+  const status = await startStatus({ node: new FakeNode(), listen: address, page: { listen, tls } })
+  t.teardown(() => status.close())
+  t.equal(await probe(), true)
 })
 
 await t.test(
