@@ -3,6 +3,7 @@
  * members, so no later edit of a group alters an answer.
  */
 import { caches } from '../../base/caches.js'
+import { groupedBy } from '../../base/grouped-by.js'
 import { sha256OfText } from '../signing/hash.js'
 import { compareCodeUnits, type Json } from '../signing/json.js'
 import type { Person, Readers } from './documents/types.js'
@@ -11,7 +12,7 @@ import { namesOfPlace, parseLayout } from './layouts/layout.js'
 import { pathOfName } from './layouts/names.js'
 import { limits } from './limits.js'
 import { isRestrictedBy, overlapsSome } from './read-rights.js'
-import { isWithin, serviceScopeOf } from './service-scope.js'
+import { serviceScopeOf } from './service-scope.js'
 import type { Id, Path } from './types.js'
 
 type Named = Pick<Readers, 'people' | 'groups' | 'members'>
@@ -32,7 +33,10 @@ export class Readership {
   readonly documents: readonly Readers[]
   /** Only the folders that a restriction overlaps. A suspended service counts, because it may come back. */
   readonly scopes: readonly (readonly [service: Id, prefix: string])[]
-  readonly #known = caches.untilDeleted<string, PathReaders>()
+  /** A large company has hundreds of scopes, so they are looked up and not matched. */
+  readonly #scopesAt: ReadonlyMap<string, Readership['scopes']>
+  readonly #prefixLengths: readonly number[]
+  readonly #known = caches.bounded<string, PathReaders>(4096)
 
   constructor(documents: Iterable<Readers>, people: Iterable<Person>) {
     this.documents = [...documents]
@@ -40,13 +44,19 @@ export class Readership {
       .filter(({ status }) => status !== 'removed')
       .flatMap((one) => (serviceScopeOf(one) ?? []).map((prefix) => [one.id, prefix] as const))
       .filter(([, prefix]) => overlapsSome(this.documents, `${prefix}**`))
+    this.#scopesAt = groupedBy(this.scopes, ([, prefix]) => prefix)
+    this.#prefixLengths = [...new Set(this.scopes.map(([, prefix]) => prefix.length))]
     const restrictions = this.documents.map((one) => `${one.paths.join()} ${textOf(one)}`)
     this.digest = sha256OfText(sorted([...restrictions, ...this.scopes.map(String)]).join('\n'))
   }
 
   of(path: Path): PathReaders {
     const isOver = this.documents.map((one) => isRestrictedBy([one], path))
-    const services = this.scopes.filter(([, prefix]) => isWithin([prefix], path)).map(([id]) => id)
+    const folder = `${path}/`
+    const services = this.#prefixLengths
+      .filter((length) => length <= folder.length)
+      .flatMap((length) => this.#scopesAt.get(folder.slice(0, length)) ?? [])
+      .map(([id]) => id)
     return this.#known.of([...isOver, ...services].join(), () => {
       const over = this.documents.filter((_, at) => isOver[at])
       // A list adds nothing beside a narrower one.

@@ -109,9 +109,25 @@ export const pathsShownBy = (body: ProposeBody, partsOf: () => Parts): readonly 
   ...layoutsIn(body, partsOf).flatMap(([path, value]) => pathsNamedBy(path, value)),
 ]
 
+/** Every change asks for the present one several times, and it takes all people to make. */
+const presentReaderships = caches.byObject<
+  State['governance'],
+  { readonly accessVersion: number; readonly readership: Readership }
+>()
+
 /** Returns who could read what after these writes. */
 export function readershipOf({ governance }: State, ops: readonly Op[] = []): Readership {
-  const decoded = decodeDocuments(ops.filter(mayAlterReaders), governance.featureLevel)
+  if (ops.some(mayAlterReaders)) return readershipAfter(governance, ops.filter(mayAlterReaders))
+  const { accessVersion } = governance
+  const known = presentReaderships.get(governance)
+  if (known?.accessVersion === accessVersion) return known.readership
+  const readership = readershipAfter(governance, [])
+  presentReaderships.set(governance, { accessVersion, readership })
+  return readership
+}
+
+function readershipAfter(governance: State['governance'], ops: readonly Op[]): Readership {
+  const decoded = decodeDocuments(ops, governance.featureLevel)
   const documents = decoded.kind === 'refused' ? [] : decoded.documents
   const readers = new Map(governance.readers)
   for (const document of documents) {
