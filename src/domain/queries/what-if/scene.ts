@@ -6,8 +6,11 @@ import {
   type Governed,
   type Hex32,
   type Ms,
+  type Path,
+  type PersonKey,
   type Revision,
 } from '../../../core/approval/index.js'
+import { caches } from '../../../base/caches.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import { encodeCanonical, type Json } from '../../../core/signing/index.js'
 import {
@@ -24,6 +27,8 @@ import {
   revisionRowId,
   writeRowId,
   type ChangeRow,
+  type EntryRow,
+  type KeyRow,
 } from '../../../core/state-machine/state/records.js'
 import { stateFrom } from '../../../core/state-machine/state/restore.js'
 import type { State } from '../../../core/state-machine/state/state.js'
@@ -60,12 +65,16 @@ export interface Scene {
 
 const result = { kind: 'accepted', index: 0 } as const
 
+/** An earlier scene of the same snapshot ends with this call. */
 export function buildScene(around: WhatIfCircumstances, snapshot: GovernanceSnapshot): Scene {
   const { change, writes, related } = around
   const { index = Number.MAX_SAFE_INTEGER, at = around.nowMs } = change.activation ?? {}
-  const state = stateFrom(
-    records(around, snapshot, at).map(([key, row]) => [key, encodeCanonical(row as Json)]),
-  )
+  const state = stateOf(snapshot)
+  // The transaction is never committed.
+  if (state.journal.isOpen) state.journal.drop()
+  state.journal.begin()
+  state.setMeta({ logTime: at })
+  putSurroundings(state, around, snapshot)
   const constants = deriveConstants(snapshot.genesis, around.clusterId)
   const reader = new ChangeReader(state, constants)
   const context = {
@@ -79,8 +88,6 @@ export function buildScene(around: WhatIfCircumstances, snapshot: GovernanceSnap
     events: [],
     activated: 0,
   }
-  // The transaction is never committed.
-  state.journal.begin()
   for (const write of writes) {
     state.writes.put(writeRowId(write.path, write.modRevision), { ...write, createRevision: 0 })
   }
@@ -96,47 +103,57 @@ export function buildScene(around: WhatIfCircumstances, snapshot: GovernanceSnap
   return { context, row }
 }
 
-function records(
-  { change, entries, writes }: WhatIfCircumstances,
-  { governed, standings, featureLevel }: GovernanceSnapshot,
-  logTime: Ms,
-): readonly (readonly [string, object])[] {
-  const document = (path: string, value: unknown) => ({
-    path,
-    content: { kind: 'value', value },
-    modRevision: 1,
-  })
-  // A key that was replaced since then did count.
-  const counted = new Set(change.activation?.counted.map(({ keyId }) => keyId))
-  const keys = [...governed.keys()].map((key) =>
-    counted.has(key.keyId) ? { ...key, status: 'active' } : key,
-  )
-  const written = new Set(writes.map(({ path }) => path))
-  const all = [
-    ...entries.filter(({ path }) => !written.has(path)),
-    ...writes.filter(({ content }) => content.kind !== 'deleted'),
-    document(featureLevelPath, featureLevel),
-    ...keys.map((key) => document(`/sys/keys/${key.keyId}`, key)),
-    ...[...governed.people()].map((person) => document(`/sys/people/${person.id}`, person)),
-    ...[...governed.groups()].map((group) => document(`/sys/groups/${group.name}`, group)),
-    ...[...governed.policies()].map((one) => document(`/sys/policies/${one.name}`, one.document)),
-  ]
-  return [
-    ['meta/state', { appliedIndex: 0, logTime, lastTickIndex: 0, refusals: 0, noise: 0 }],
-    ...all.map(
-      ({ path, content, modRevision }) =>
-        [`entry/${path}`, { path, content, modRevision }] as const,
+const documentRow = (path: Path, value: unknown): EntryRow =>
+  ({ path, content: { kind: 'value', value }, modRevision: 1 }) as EntryRow
+
+function keyRow({ standings }: GovernanceSnapshot, key: PersonKey, isCounted: boolean): KeyRow {
+  const { state = 'active', ...times } = standings.get(key.keyId) ?? {}
+  // A key from genesis has no times, because it counts from the start.
+  const counts = state === 'active' || isCounted
+  return { person: key.person, ...(counts && { registeredAt: 0, acknowledgedAt: 0 }), ...times }
+}
+
+/** A large company has thousands of documents, so all scenes of a snapshot share one state. */
+const stateOf = caches.memoize((snapshot: GovernanceSnapshot): State => {
+  const { governed, featureLevel } = snapshot
+  const keys = [...governed.keys()]
+  const documents = [
+    documentRow(featureLevelPath, featureLevel),
+    ...keys.map((key) => documentRow(`/sys/keys/${key.keyId}`, key)),
+    ...[...governed.people()].map((person) => documentRow(`/sys/people/${person.id}`, person)),
+    ...[...governed.groups()].map((group) => documentRow(`/sys/groups/${group.name}`, group)),
+    ...[...governed.policies()].map((one) =>
+      documentRow(`/sys/policies/${one.name}`, one.document),
     ),
-    ...keys.map(({ keyId, person }) => {
-      const { state = 'active', ...times } = standings.get(keyId) ?? {}
-      // A key from genesis has no times, because it counts from the start.
-      const counts = state === 'active' || counted.has(keyId)
-      return [
-        `key/${keyId}`,
-        { person, ...(counts && { registeredAt: 0, acknowledgedAt: 0 }), ...times },
-      ] as const
-    }),
   ]
+  const records: readonly (readonly [string, object])[] = [
+    ['meta/state', { appliedIndex: 0, logTime: 0, lastTickIndex: 0, refusals: 0, noise: 0 }],
+    ...documents.map((row) => [`entry/${row.path}`, row] as const),
+    ...keys.map((key) => [`key/${key.keyId}`, keyRow(snapshot, key, false)] as const),
+  ]
+  return stateFrom(records.map(([key, row]) => [key, encodeCanonical(row as Json)]))
+})
+
+function putSurroundings(
+  state: State,
+  { change, entries, writes }: WhatIfCircumstances,
+  snapshot: GovernanceSnapshot,
+): void {
+  const written = new Set(writes.map(({ path }) => path))
+  for (const { path, content, modRevision } of [
+    ...entries.filter((entry) => !written.has(entry.path)),
+    ...writes.filter((write) => write.content.kind !== 'deleted'),
+  ]) {
+    state.entries.put(path, { path, content, modRevision } as EntryRow)
+  }
+  // A key that was replaced since then did count.
+  for (const { keyId } of change.activation?.counted ?? []) {
+    const key = snapshot.governed.key(keyId)
+    if (key === undefined) continue
+    const row = documentRow(`/sys/keys/${keyId}`, { ...key, status: 'active' })
+    state.entries.put(row.path, row)
+    state.keys.put(keyId, keyRow(snapshot, key, true))
+  }
 }
 
 function plainRow(view: ChangeView): ChangeRow {
