@@ -10,7 +10,7 @@ const wings = {
   domain: ['wording', 'kubernetes', 'deployments', 'flags', 'flags/words', 'environments', 'governance', 'layouts', 'risk',
     'rollouts', 'incidents', 'queries', 'formats', 'differences', 'changes', 'checks', 'trials', 'deployments/words',
     'rollouts/words', 'risk/words', 'incidents/words', 'promotions', 'rollbacks', 'services', 'cluster-health',
-    'logins', 'review', 'trouble'],
+    'logins', 'review', 'trouble', 'secrets'],
   wire: [],
   client: ['api', 'replica', 'library', 'login', 'changes'],
   server: ['storage', 'node', 'api', 'start'],

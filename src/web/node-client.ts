@@ -6,6 +6,7 @@ import { notAfterBy } from '../client/api/in-browser.js'
 import type { Read } from '../client/api/index.js'
 import type { ClusterReads } from '../client/changes/index.js'
 import type { StandingList } from '../domain/queries/index.js'
+import type { Exposures, FoundCopies } from '../domain/secrets/index.js'
 import type {
   ChangeAnswer,
   ChangesView,
@@ -63,6 +64,17 @@ export const nodeClient: ClusterReads = {
   async listStanding() {
     const value = await readRoute<StandingList>('/standing')
     return { value, revision: currentRevision() }
+  },
+  async listExposures(prefix, { withKeyFolders = false } = {}) {
+    const route = routeWith('/secrets/exposures', {
+      prefix,
+      withKeyFolders: String(withKeyFolders),
+    })
+    return { value: await readRoute<Exposures>(route), revision: currentRevision() }
+  },
+  async findCopies(changeId, { before } = {}) {
+    const route = routeWith('/secrets/copies', { changeId, before })
+    return { value: await readRoute<FoundCopies>(route), revision: currentRevision() }
   },
   notAfter: () => Promise.resolve(notAfterBy(Date.now(), currentLogTimeMs())),
 }

@@ -38,6 +38,7 @@ export {
   callsMethods,
   incidentsMethods,
   invitationsMethods,
+  secretsMethods,
   servicesMethods,
   trialsMethods,
 } from './generated/codecs.js'

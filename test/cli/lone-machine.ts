@@ -11,6 +11,7 @@ import type {
 import { notAfterBy } from '../../src/client/api/signing-time.js'
 import { CountersignError } from '../../src/base/errors.js'
 import { atOnce } from '../../src/base/steps.js'
+import { answerCopies, answerExposures } from '../../src/server/api/answers/index.js'
 import { waitingList } from '../../src/server/api/grpc/waiting-list.js'
 import {
   differenceOf,
@@ -120,6 +121,17 @@ export async function loneMachine(
         },
         revision: revision(),
       }),
+    async listExposures(prefix, { withKeyFolders = false } = {}) {
+      const { revision, ...value } = await answerExposures(node, readForAll, {
+        prefix,
+        withKeyFolders,
+      })
+      return { value, revision }
+    },
+    async findCopies(changeId, { before } = {}) {
+      const { revision, ...value } = await answerCopies(node, readForAll, { changeId, before })
+      return { value, revision }
+    },
     listServices: () => Promise.reject(new Error('A lone machine hears of no replicas.')),
     getService: () => Promise.reject(new Error('A lone machine hears of no replicas.')),
     simulate: () => Promise.reject(new Error('A lone machine hears of no replicas.')),

@@ -141,6 +141,10 @@ export const fields = {
   Incident: { summary: spread },
   Detection: { message: spread },
 
+  // secrets.proto
+  SecretExposure: { sealedBy: orNull, sealedAt: orNull },
+  FindCopiesResponse: { next: orNull },
+
   // services.proto
   ServiceCell: { states: counts('UnitStateCount') },
   RunningArtifact: { artifact: spread },

@@ -12,7 +12,7 @@ import {
   composeChange,
   copyText,
   findChangeId,
-  findCopies,
+  searchCopies,
   findKept,
   findStoppedBackups,
   onBaseOf,
@@ -78,9 +78,8 @@ export function define(command: Command, open: OpenSession): void {
         // This fails if the change is redacted already, and says by whom.
         const { value: change } = await client.getChange(changeId)
         checkRedactable(change)
-        const { clusterId } = await session.cluster()
         session.output.warn(remainsText)
-        warnOfCopies(session, await findCopies(client, change, clusterId))
+        warnOfCopies(session, await searchCopies(client, changeId))
         await warnOfBackups(session)
         const request = {
           ...requestOfRedaction(changeId),

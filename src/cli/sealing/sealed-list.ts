@@ -1,8 +1,10 @@
 import type { Command } from 'commander'
+import { ignoreFailure } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
 import type { SealStatus } from '../../client/changes/index.js'
-import { alikeSecretText, whoHasSeen, type Exposure } from '../../tasks/secret-exposure/index.js'
+import { alikeSecretText, type Exposure } from '../../domain/secrets/index.js'
 import type { OpenSession } from '../command-module.js'
+import type { Session } from '../session.js'
 import { table } from '../columns.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { identityOption } from './identities.js'
@@ -14,6 +16,15 @@ interface Options {
 
 /** After this time, the list says that the history is incomplete. */
 const historyMs = 60_000
+
+async function readExposures(
+  session: Session,
+  prefix: string,
+): Promise<ReadonlyMap<string, Partial<Exposure>>> {
+  const client = await session.client()
+  const found = await client.listExposures(prefix, { deadlineMs: historyMs }).catch(ignoreFailure)
+  return new Map(found?.value.exposures.map((one) => [one.path, one]))
+}
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -28,17 +39,13 @@ export function define(command: Command, open: OpenSession): void {
         unreadable,
         retired,
       } = await readSealedValues(session, prefix, wanted)
-      const exposures = await whoHasSeen(
-        await session.client(),
-        found.map(({ entry }) => entry),
-        { clusterId: (await session.cluster()).clusterId, signal: AbortSignal.timeout(historyMs) },
-      )
-      const values = found.map(({ entry: { path, modRevision, content }, ...status }, at) => ({
+      const exposures = await readExposures(session, prefix)
+      const values = found.map(({ entry: { path, modRevision, content }, ...status }) => ({
         path,
         modRevision,
         keyReference: content.keyReference,
         ...status,
-        ...exposures[at],
+        ...(exposures.get(path) ?? { isHistoryComplete: false }),
       }))
       output.result({ prefix, values, revision, unreadable }, () =>
         table(

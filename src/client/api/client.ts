@@ -13,6 +13,7 @@ import {
   configMethods,
   previewWithoutDiff,
   incidentsMethods,
+  secretsMethods,
   servicesMethods,
   invitationsMethods,
   newRequestId,
@@ -283,6 +284,19 @@ export function openClient(options: ConnectOptions): OpenedClient {
     async getService(query) {
       const request = { name: query.name, unit: query.unit ?? '', local: query.local ?? false }
       const { revision, ...value } = await read(servicesMethods.get, request, query)
+      return { value, revision }
+    },
+
+    async listExposures(prefix, query = {}) {
+      const { withKeyFolders = false, local = false } = query
+      const request = { prefix, withKeyFolders, local }
+      const { revision, ...value } = await read(secretsMethods.listExposures, request, query)
+      return { value, revision }
+    },
+
+    async findCopies(changeId, query = {}) {
+      const request = { changeId, before: query.before ?? 0, local: query.local ?? false }
+      const { revision, ...value } = await read(secretsMethods.findCopies, request, query)
       return { value, revision }
     },
 

@@ -24,7 +24,14 @@ export interface ListedChange extends Pick<
 
 export interface ClusterReads extends Pick<
   CountersignClient,
-  'get' | 'list' | 'history' | 'getChange' | 'listStanding' | 'notAfter'
+  | 'get'
+  | 'list'
+  | 'history'
+  | 'getChange'
+  | 'listStanding'
+  | 'listExposures'
+  | 'findCopies'
+  | 'notAfter'
 > {
   listChanges(query?: ChangesQuery): Promise<Read<readonly ListedChange[]>>
 }

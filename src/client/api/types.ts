@@ -40,6 +40,7 @@ import type {
   WaitingFor,
   StatusView,
 } from '../../domain/queries/index.js'
+import type { Exposures, FoundCopies } from '../../domain/secrets/index.js'
 import type { WrittenPath } from '../../core/state-machine/index.js'
 import type { ReadAs } from './read-token.js'
 import type { ReceiptLevel } from '../../core/audit/receipt/index.js'
@@ -374,6 +375,17 @@ export interface CountersignClient {
   listServices(options?: ReadOptions): Promise<Read<ServiceList>>
   /** One service with its replicas. Rejects with UNKNOWN_SERVICE. */
   getService(query: ServiceQuery & ReadOptions): Promise<Read<ServiceDetail>>
+
+  /** Tells who has seen each sealed value under the prefix. */
+  listExposures(
+    prefix: string,
+    query?: ReadOptions & { readonly withKeyFolders?: boolean },
+  ): Promise<Read<Exposures>>
+  /** Returns one page of the other changes that hold a value or a text of this one. */
+  findCopies(
+    changeId: Hex16,
+    query?: ReadOptions & { readonly before?: number },
+  ): Promise<Read<FoundCopies>>
 
   /** Changes that were blamed or rolled back, newest first; fetches further pages automatically. */
   listIncidents(

@@ -59,7 +59,7 @@ export {
   type RedactedCopies,
   checkRedactable,
   copyText,
-  findCopies,
+  searchCopies,
   findKept,
   findStoppedBackups,
   isPathOfRedaction,

@@ -1,7 +1,6 @@
 /** The request for a redaction, and what its author should know first (docs/operating/redaction.md). */
 import {
   documentsIn,
-  isLayoutPath,
   isOpen,
   isSystemPath,
   pathOfChange,
@@ -9,21 +8,18 @@ import {
   type Hex32,
   type Id,
   type Path,
+  type Revision,
 } from '../../core/approval/index.js'
-import { canonicalText, type Json, type JsonObject } from '../../core/signing/index.js'
-import { failure } from '../../base/failures.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { failure, ignoreFailure } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import { mapInGroups } from '../../base/map-in-groups.js'
+import { pushAll } from '../../base/lists.js'
 import { auditorsGroup } from '../../base/redacted.js'
 import { shortId } from '../../base/short-id.js'
-import { counted, firstFew } from '../../base/wording.js'
-import type { ChangeSummary, ChangeView, EntryView } from '../../domain/queries/index.js'
-import {
-  isSameWritten,
-  valueIn,
-  writtenAt,
-  type WrittenContent,
-} from '../../domain/differences/index.js'
+import { firstFew } from '../../base/wording.js'
+import type { ChangeView, EntryView } from '../../domain/queries/index.js'
+import { isSameWritten } from '../../domain/differences/index.js'
+import { writesOf, type ChangeCopy } from '../../domain/secrets/index.js'
 import { openRevision } from '../../domain/changes/index.js'
 import { entriesAt, type ClusterReads } from '../api/internal.js'
 import type { ChangeRequest } from './change-request.js'
@@ -68,7 +64,10 @@ export function findKept(
   clusterId: Hex32,
   entries: readonly Pick<EntryView, 'path' | 'content'>[],
 ): readonly Path[] {
-  const own = groupedBy(writesOf(change, clusterId), ([path]) => path)
+  const writes = change.revisions.flatMap(({ revision }) =>
+    writesOf(openRevision(change, { clusterId, revision })),
+  )
+  const own = groupedBy(writes, ([path]) => path)
   return entries.flatMap(({ path, content }) =>
     content.kind !== 'sealed' && own.get(path)?.some(([, one]) => isSameWritten(one, content))
       ? path
@@ -76,18 +75,10 @@ export function findKept(
   )
 }
 
-interface Copy {
-  readonly changeId: Hex16
-  /** Where it holds the same values. */
-  readonly paths: readonly Path[]
-  /** Its title or reason repeats the title, or a line of the reason, as that of a promotion does. */
-  readonly isQuoting: boolean
-}
-
 const pathsShownMax = 10
 
 /** Continues a sentence that begins with the change. The text is not escaped. */
-export function copyText({ paths, isQuoting }: Copy): string {
+export function copyText({ paths, isQuoting }: ChangeCopy): string {
   return [
     ...(paths.length > 0 ? [`holds the same value at ${firstFew(paths, pathsShownMax)}`] : []),
     ...(isQuoting ? ['repeats the title or the reason'] : []),
@@ -95,7 +86,7 @@ export function copyText({ paths, isQuoting }: Copy): string {
 }
 
 export interface RedactedCopies {
-  readonly found: readonly Copy[]
+  readonly found: readonly ChangeCopy[]
   /** Set if the search is incomplete. A sentence without its capital. */
   readonly gap: string | undefined
 }
@@ -103,93 +94,25 @@ export interface RedactedCopies {
 /** A redaction is urgent, and a long history must not hold it up. */
 const searchMs = 60_000
 
-/** A node limits the concurrent requests of one caller. */
-const changesAtOnce = 4
-
-/** A shorter text at another path is more likely a common word than a copy. */
-const copiedLengthMin = 8
-
-/**
- * Returns the other changes that hold a value or a text of this one, in any state and revision. Only the change itself shows the
- * paths of its earlier revisions, so all are read, and those of the same paths first.
- */
-export async function findCopies(
-  client: ClusterReads,
-  change: ChangeView,
-  clusterId: Hex32,
-): Promise<RedactedCopies> {
-  const marks = new Set(writesOf(change, clusterId).flatMap(marksOf))
-  const texts = textsOf(change, clusterId).flatMap(quotableOf)
+/** Returns the other changes that hold a value or a text of this one, and are not redacted yet. */
+export async function searchCopies(client: ClusterReads, changeId: Hex16): Promise<RedactedCopies> {
   const redacted = new Set((await readRedactions(client)).flatMap(({ changeIds }) => changeIds))
-  const { value: listed } = await client.listChanges()
-  const paths = new Set(change.paths)
-  const isNear = (other: Listed): number => Number(other.paths.some((one) => paths.has(one)))
-  const others = listed
-    .filter(({ changeId }) => changeId !== change.changeId && !redacted.has(changeId))
-    .filter((other) => !other.paths.every(isSystemPath))
-    .sort((a, b) => isNear(b) - isNear(a))
   const signal = AbortSignal.timeout(searchMs)
-  const search = async ({ changeId }: Listed): Promise<RedactedCopies['found']> => {
-    signal.throwIfAborted()
-    const { value: other } = await client.getChange(changeId, { signal })
-    const same = writesOf(other, clusterId).filter((write) =>
-      marksOf(write).some((mark) => marks.has(mark)),
+  const found: ChangeCopy[] = []
+  for (let before: Revision | undefined; ;) {
+    const query = { ...definedFields({ before }), signal, deadlineMs: searchMs }
+    const page = await client.findCopies(changeId, query).catch(ignoreFailure)
+    if (page === undefined) {
+      const which = before === undefined ? 'other changes' : `changes before index ${before}`
+      return { found, gap: `the ${which} could not be searched, and may hold the same values.` }
+    }
+    pushAll(
+      found,
+      page.value.copies.filter((copy) => !redacted.has(copy.changeId)),
     )
-    const isQuoting = textsOf(other, clusterId)
-      .map(withoutPaths)
-      .some((own) => texts.some((text) => own.includes(text)))
-    if (same.length === 0 && !isQuoting) return []
-    return [{ changeId, paths: [...new Set(same.map(([path]) => path))], isQuoting }]
+    if (page.value.next === null) return { found, gap: undefined }
+    before = page.value.next
   }
-  const results = await mapInGroups(others, (one) => search(one).catch(() => null), changesAtOnce)
-  const unread = results.filter((one) => one === null).length
-  const gap = `${counted(unread, 'change')} could not be searched, and may hold the same values.`
-  return { found: results.flatMap((one) => one ?? []), gap: unread === 0 ? undefined : gap }
-}
-
-type Listed = Pick<ChangeSummary, 'changeId' | 'paths'>
-
-function textsOf(change: ChangeView, clusterId: Hex32): readonly string[] {
-  return change.revisions.flatMap(({ revision }) => {
-    const { body, rationale = '' } = openRevision(change, { clusterId, revision })
-    return [body.title, rationale]
-  })
-}
-
-/** A promotion moves the paths in a title to its own environment. */
-const withoutPaths = (text: string): string => text.replace(/(?<![\w/.~:-])\/\S+/g, '/')
-
-/** A title that quotes another one may have lost its end. */
-const quotedLengthMax = 100
-
-function quotableOf(text: string): readonly string[] {
-  return withoutPaths(text)
-    .split('\n')
-    .map((line) => line.trim().slice(0, quotedLengthMax))
-    .filter(({ length }) => length >= copiedLengthMin)
-}
-
-type Write = readonly [Path, WrittenContent]
-
-function writesOf(change: ChangeView, clusterId: Hex32): readonly Write[] {
-  return change.revisions.flatMap(({ revision }) => {
-    const { body, values } = openRevision(change, { clusterId, revision })
-    return [...writtenAt(body.ops, values), ...writtenAt(body.rollback?.ops ?? [], values)]
-  })
-}
-
-/** Two writes share a mark if they put the same value at the same path, or have the same long text anywhere. */
-function marksOf([path, content]: Write): readonly string[] {
-  if (content.kind === 'sealed') return [`sealed ${content.ciphertext}`]
-  const value = isLayoutPath(path) ? undefined : valueIn(content)
-  if (value === undefined || value === null || typeof value === 'boolean') return []
-  const texts = textsIn(value).filter(({ length }) => length >= copiedLengthMin)
-  return [`${path} ${canonicalText(value)}`, ...texts.map((text) => `text ${text}`)]
-}
-
-function textsIn(value: Json): readonly string[] {
-  if (typeof value !== 'object' || value === null) return [String(value)]
-  return Object.values<Json>(value as JsonObject).flatMap(textsIn)
 }
 
 export interface StoppedBackups {

@@ -28,6 +28,7 @@ import {
   changeView,
   findOutline,
   milestonesOf,
+  revisionViews,
   waitingReviews,
   type ChangeOutline,
 } from './changes/change-view.js'
@@ -104,6 +105,7 @@ import type {
   PreviewView,
   Restricted,
   Viewer,
+  RevisionView,
   StandingView,
   TemporaryListed,
 } from './views.js'
@@ -164,6 +166,8 @@ export interface MachineReads {
   related(query: RelatedTo & Restricted): readonly RelatedChange[]
   /** Returns the paths of all revisions, because all are kept as signed. Empty for an unknown change. */
   pathsOf(changeId: Hex16): readonly Path[]
+  /** Returns all that was signed as this change, oldest first. Empty for an unknown change. */
+  revisions(changeId: Hex16): readonly RevisionView[]
   /** Returns what this person may read now. Null is an anonymous reader. */
   filterFor(person: Id | null, login?: LoginReaders): ReadFilter
   milestones(changeId: Hex16): Milestones
@@ -281,6 +285,10 @@ export function createReads(current: () => ReadContext, attempt: PreviewAttempt)
     pathsOf: (changeId) => {
       const change = current().state.changes.get(changeId)
       return change === undefined ? [] : pathsOfAll(current(), change)
+    },
+    revisions: (changeId) => {
+      const change = current().state.changes.get(changeId)
+      return change === undefined ? [] : revisionViews(current(), change, 1)
     },
     filterFor: (person, login) => filterFor(current, person, login),
     milestones: (changeId) => {

@@ -45,7 +45,7 @@ export {
 export { notePrinted } from './compare/printed.js'
 export { KnownSecrets } from './secrets/known-secrets.js'
 export { LocalState } from './compare/local-state.js'
-export { deriveTagKey, sealedBytes } from './secrets/secret-tags.js'
+export { deriveTagKey } from './secrets/secret-tags.js'
 export { findDrift, readLayoutRules, wholeSecretsText } from './compare/find-drift.js'
 export { isDrift } from './compare/verdicts.js'
 export type { Doubt, SpellingDoubt, Traced } from './compare/trace-writes.js'

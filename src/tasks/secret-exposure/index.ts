@@ -1,5 +1,4 @@
-/** Tells from the history who has seen a secret. */
-export { alikeSecretText, whoHasSeen, type Exposure } from './who-has-seen.js'
+/** Tells which secrets somebody who leaves has seen. */
 export { findLeaverSecrets, type LeaverSecrets } from './leaver-secrets.js'
 export {
   laterReadsText,
@@ -8,4 +7,3 @@ export {
   seenReasons,
   type SecretSearch,
 } from './seen-secrets.js'
-export { keyFolderTexts } from './key-folders.js'

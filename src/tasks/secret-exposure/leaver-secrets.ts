@@ -1,18 +1,16 @@
 /** Names the secrets that somebody who leaves has seen, and says what they can still read. */
 import {
   isPrivacy,
-  readSealedFor,
   isWithin,
+  type Id,
   type Path,
   type ServiceRecord,
 } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shellWord } from '../../base/shell-word.js'
-import { counted } from '../../base/wording.js'
 import { readRestrictions, type AuthorAccess } from '../../client/changes/index.js'
 import { chooseRecipients } from '../../client/api/in-browser.js'
-import type { SealedContent } from '../../client/api/index.js'
-import { keyFolderTexts, type KeyFolder } from './key-folders.js'
+import { keyFolderTexts, type KeyFolder } from '../../domain/secrets/index.js'
 import {
   laterReadsText,
   searchSecrets,
@@ -50,7 +48,7 @@ export async function findLeaverSecrets(
     secrets: [],
     keyFolders: [],
     gaps: [
-      `The secrets that ${name} has seen could not be looked up (${CountersignError.from(thrown).code}). Run \`countersign sealed list\`.`,
+      `The secrets that ${name} has seen could not be looked up (${CountersignError.from(thrown).code}). \`countersign sealed list\` searches for longer.`,
     ],
   }))
   const heading =
@@ -95,32 +93,19 @@ async function search(
   readonly gaps: readonly string[]
   readonly keyFolders: readonly KeyFolder[]
 }> {
-  const signal = AbortSignal.timeout(searchMs)
-  const client = await access.client()
-  const cluster = await access.cluster()
-  const found = await searchSecrets(client, { ...cluster, signal })
-  const isCutShort = signal.aborted
+  const how = { signal: AbortSignal.timeout(searchMs), deadlineMs: searchMs }
+  const found = await searchSecrets(await access.client(), (await access.cluster()).genesis, how)
   const staying = found.services.filter(
     ({ name, status }) => status !== 'removed' && !leaver.ids.includes(name),
   )
-  const seen = secretsSeenBy(found, leaver)
-  // That the search did not get to a secret is no reason to rotate it.
-  const secrets = seen
-    .filter(({ why }) => !isCutShort || why !== 'unknown')
-    .map(({ path, content, why }) => ({
-      path,
-      why,
-      command: isWithin(leaver.folders, path) ? null : rotationOf(path, content, staying),
-    }))
-  const unread = seen.length - secrets.length
+  const secrets = secretsSeenBy(found, leaver).map(({ path, services, why }) => ({
+    path,
+    why,
+    command: isWithin(leaver.folders, path) ? null : rotationOf(path, services, staying),
+  }))
   const hidden = found.hiddenFrom((await access.author()).person)
-  const gaps = [
-    hidden.length > 0 &&
-      `You may not read ${hidden.join(', ')}, so secrets may be missing here. Let one of their readers run \`countersign sealed list\`.`,
-    isCutShort &&
-      `The search ran out of time${unread > 0 ? `, so ${leaver.name} may also have seen ${counted(unread, 'secret')} that it did not finish` : ''}. \`countersign sealed list\` searches for longer.`,
-  ]
-  return { secrets, keyFolders: found.keyFolders, gaps: gaps.filter((gap) => gap !== false) }
+  const gap = `You may not read ${hidden.join(', ')}, so secrets may be missing here. Let one of their readers run \`countersign sealed list\`.`
+  return { secrets, keyFolders: found.keyFolders, gaps: hidden.length > 0 ? [gap] : [] }
 }
 
 /**
@@ -129,11 +114,10 @@ async function search(
  */
 function rotationOf(
   path: Path,
-  sealed: SealedContent,
+  sealedFor: readonly Id[],
   staying: readonly ServiceRecord[],
 ): string | null {
-  const sealedFor = readSealedFor(sealed)?.map(({ service }) => service)
-  if (sealedFor === undefined) return null
+  if (sealedFor.length === 0) return null
   const withKey = staying.filter(({ recipient }) => recipient !== undefined)
   const { added: readers } = chooseRecipients(withKey, path, [])
   const kept = chooseRecipients(withKey, path, sealedFor).kept.filter((id) =>

@@ -1,18 +1,15 @@
-/** Searches the history of all secrets once, and tells from that which of them somebody has seen. */
+/** Asks a node for the history of all secrets, and tells from that which of them somebody has seen. */
 import {
   restrictionsAgainst,
   serviceRecordsOf,
   type Genesis,
-  type Hex32,
   type Id,
-  type Path,
   type ServiceRecord,
 } from '../../core/approval/index.js'
-import type { SealedContent } from '../../client/api/index.js'
+import type { ReadOptions } from '../../client/api/index.js'
 import { decodeEntries, governedAfter, valuesOf } from '../../client/changes/governed-documents.js'
 import type { ClusterReads } from '../../client/changes/index.js'
-import { findKeyFolders, type KeyFolder } from './key-folders.js'
-import { alikeSecretText, whoHasSeen, type Exposure } from './who-has-seen.js'
+import { alikeSecretText, type Exposure, type KeyFolder } from '../../domain/secrets/index.js'
 
 export interface Leaver {
   readonly name: string
@@ -36,14 +33,8 @@ export const seenReasons = {
     'has seen only a different secret, such as an earlier version or that of another environment. Rotate this one if the two share a part, such as the password in a URL',
 } as const
 
-interface ExposedSecret {
-  readonly path: Path
-  readonly content: SealedContent
-  readonly exposure: Exposure
-}
-
 export interface SecretSearch {
-  readonly secrets: readonly ExposedSecret[]
+  readonly secrets: readonly Exposure[]
   readonly services: readonly ServiceRecord[]
   readonly keyFolders: readonly KeyFolder[]
   /** Returns the restricted paths that this person may not read, and so has not searched. */
@@ -52,31 +43,21 @@ export interface SecretSearch {
 
 export async function searchSecrets(
   client: ClusterReads,
-  {
-    clusterId,
-    genesis,
-    signal,
-  }: { readonly clusterId: Hex32; readonly genesis: Genesis; readonly signal: AbortSignal },
+  genesis: Genesis,
+  how: Pick<ReadOptions, 'signal' | 'deadlineMs'> = {},
 ): Promise<SecretSearch> {
-  const { value: entries } = await client.list('/', { reader: 'tree', signal })
-  const documents = decodeEntries(
-    entries.filter(({ path }) => /^\/sys\/(people|groups|services|readers)\//.test(path)),
-  )
-  const governed = governedAfter(genesis, documents)
-  const sealed = entries.flatMap(({ path, content }) =>
-    content.kind === 'sealed' ? { path, content } : [],
-  )
-  const [exposures, keyFolders] = await Promise.all([
-    whoHasSeen(client, sealed, { clusterId, signal }),
-    findKeyFolders(client, entries, signal),
+  const prefixes = ['/sys/people/', '/sys/groups/', '/sys/services/', '/sys/readers/']
+  const [{ value }, ...lists] = await Promise.all([
+    client.listExposures('/', { withKeyFolders: true, ...how }),
+    ...prefixes.map((prefix) => client.list(prefix, how)),
   ])
+  const documents = decodeEntries(lists.flatMap((list) => list.value))
+  const governed = governedAfter(genesis, documents)
   const restricted = { ...governed, readers: valuesOf(documents, 'readers') }
   return {
-    secrets: sealed.flatMap((one, at) =>
-      exposures[at] ? { ...one, exposure: exposures[at] } : [],
-    ),
+    secrets: value.exposures,
     services: serviceRecordsOf(governed.people(), valuesOf(documents, 'service')),
-    keyFolders,
+    keyFolders: value.keyFolders,
     hiddenFrom: (person) => restrictionsAgainst(restricted, person).flatMap(({ paths }) => paths),
   }
 }
@@ -84,7 +65,7 @@ export async function searchSecrets(
 export function secretsSeenBy(
   { secrets, services }: SecretSearch,
   leaver: Leaver,
-): readonly (ExposedSecret & { readonly why: keyof typeof seenReasons })[] {
+): readonly (Exposure & { readonly why: keyof typeof seenReasons })[] {
   // The two names of a renamed service have one identity, so each opens what is sealed for the other.
   const keys = services.flatMap(
     ({ name, recipient }) => (leaver.ids.includes(name) && recipient) || [],
@@ -94,7 +75,7 @@ export function secretsSeenBy(
   )
   const holder = { ...leaver, ids: [...leaver.ids, ...twins] }
   return secrets.flatMap((secret) => {
-    const why = whySeen(secret.exposure, holder)
+    const why = whySeen(secret, holder)
     return why === undefined ? [] : { ...secret, why }
   })
 }

@@ -7,7 +7,7 @@ import type { CountersignClient } from '../../client/api/index.js'
 import {
   checkRedactable,
   copyText,
-  findCopies,
+  searchCopies,
   findKept,
   findStoppedBackups,
   onBaseOf,
@@ -68,7 +68,7 @@ async function readWarnings({ change, opened }: OpenedChange) {
   if (predates(cluster.featureLevel, 'redactions'))
     throw CountersignError.fromRefusal(levelTooLow(cluster.featureLevel))
   return {
-    copies: await findCopies(nodeClient, change, opened.body.clusterId),
+    copies: await searchCopies(nodeClient, opened.body.changeId),
     backups: await findStoppedBackups(nodeClient, maintenance?.backups ?? []),
   }
 }

@@ -1,10 +1,7 @@
 /** The secrets to rotate when somebody leaves. */
-import { mapInGroups } from '../../base/map-in-groups.js'
-import type { ClusterReads } from '../../client/changes/index.js'
+import { keyFolderTexts } from '../../domain/secrets/index.js'
 import { escapeLine } from '../../domain/wording/index.js'
-import type { ListedChangeRow } from '../../server/api/status-port/index.js'
 import {
-  keyFolderTexts,
   searchSecrets,
   secretsSeenBy,
   seenReasons,
@@ -20,31 +17,11 @@ import { linkTo } from '../routes.js'
 import { useSettled } from '../settled.js'
 import { readGenesis } from './read-cluster.js'
 
-const changesAtOnce = 4
-
-/** A list over HTTP has only the first paths of a change, and a secret may be among the others. */
-const withAllPaths: ClusterReads = {
-  ...nodeClient,
-  async listChanges(query) {
-    const { value: rows, revision } = await nodeClient.listChanges(query)
-    const value = await mapInGroups(
-      rows as readonly ListedChangeRow[],
-      async (row) =>
-        row.pathCount > row.paths.length
-          ? { ...row, paths: (await nodeClient.getChange(row.changeId)).value.paths }
-          : row,
-      changesAtOnce,
-    )
-    return { value, revision }
-  },
-}
-
 export function useSecretSearch(): Answer<SecretSearch> {
-  return useSettled(async () => {
-    // Nothing waits for this search, so it has no deadline.
-    const { signal } = new AbortController()
-    return searchSecrets(withAllPaths, { ...(await readGenesis()), signal })
-  }, useSigner()?.keyId ?? '')
+  return useSettled(
+    async () => searchSecrets(nodeClient, (await readGenesis()).genesis),
+    useSigner()?.keyId ?? '',
+  )
 }
 
 export function SeenSecrets({
@@ -72,7 +49,7 @@ export function SeenSecrets({
       )}
       {secrets.length > 0 && (
         <ul class="people-lines" aria-label={`Secrets that ${id} has seen`}>
-          {secrets.map(({ path, why, exposure: { sealedAt, sealedBy } }) => (
+          {secrets.map(({ path, why, sealedAt, sealedBy }) => (
             <li key={path}>
               <div>
                 <code>

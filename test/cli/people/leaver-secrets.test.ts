@@ -1,5 +1,4 @@
 // @integration
-import { once } from 'node:events'
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { valueOf } from '../../../src/client/api/index.js'
@@ -129,47 +128,39 @@ await t.test('a removal names the secrets, with a command that rotates them', as
   t.equal(await seen('/prod/shared/e'), 'bob,shop||alice,till')
 })
 
-await t.test('the changes are listed once, however many secrets there are', async (t) => {
-  const lists = t.capture(client, 'listChanges', client.listChanges.bind(client))
+await t.test('the node searches, so no history is downloaded', async (t) => {
+  const calls = (['listChanges', 'getChange', 'history'] as const).map((name) =>
+    t.capture(client, name, client[name].bind(client)),
+  )
   const { values } = (await cs('sealed list --json')).json.result
-  t.ok((values as unknown[]).length > 1)
-  t.equal(lists().length, 1)
+  t.match(values, [{ isHistoryComplete: true }, { isHistoryComplete: true }])
+  t.strictSame(
+    calls.flatMap((made) => made()),
+    [],
+  )
 })
 
-await t.test('a search that runs out of time lists only what it has found', async (t) => {
-  const history = client.history.bind(client)
-  t.teardown(() => {
-    client.history = history
-  })
-  client.history = async (at, query) => {
-    if (at !== '/prod/till/b' || query?.signal === undefined) return history(at, query)
-    await once(query.signal, 'abort')
-    throw new CountersignError('UNREACHABLE', 'No answer.')
-  }
-  // The signal's timer does not keep the process running, as a connection would.
-  const running = setInterval(() => undefined, 1000)
-  const { stderr } = await cs('person remove alice --as bob').finally(() => {
-    clearInterval(running)
-  })
-  t.notMatch(stderr, '/prod/till/b:')
-  t.match(stderr, /shop\/\w+: alice (has seen|may have seen) it/)
-  t.match(
-    stderr,
-    /ran out of time, so alice may also have seen \d+ secrets? that it did not finish/,
+await t.test('a search that runs out of time says so, and lists nothing as found', async (t) => {
+  t.capture(client, 'listExposures', () =>
+    Promise.reject(new CountersignError('UNREACHABLE', 'No answer.')),
   )
+  const { stderr } = await cs('person remove alice --as bob')
+  t.notMatch(stderr, /Secrets to rotate|no current secret/)
+  t.match(stderr, 'The secrets that alice has seen could not be looked up (UNREACHABLE)')
+  t.match((await cs('sealed list /prod/till/b')).stdout, 'unknown (history incomplete)')
 })
 
 await t.test('what cannot be looked up is said, and holds up no removal', async (t) => {
   await carry(
     'propose --title Hide --set /sys/readers/a={"paths":["/prod/bank/**"],"people":["carol"],"groups":[]}',
   )
-  const count = async (): Promise<number> => (await client.listChanges()).value.length
-  const before = await count()
-  const history = client.history.bind(client)
-  const list = client.list.bind(client)
-  client.history = async (at, query) => {
-    if (at !== '/prod/till/b') return history(at, query)
-    t.ok((await count()) > before, 'the removal is proposed first')
+  const { reads } = client.machine
+  const count = (): number => reads.changes({ limit: 1000 }).length
+  const before = count()
+  const history = reads.history.bind(reads)
+  reads.history = (at, page) => {
+    if (at !== '/prod/till/b') return history(at, page)
+    t.ok(count() > before, 'the removal is proposed first')
     throw new CountersignError('NOT_A_READER', 'No.')
   }
   const { stderr } = await cs('person remove alice --as bob')
@@ -177,8 +168,7 @@ await t.test('what cannot be looked up is said, and holds up no removal', async 
   t.match(stderr, /shop\/d: alice may have seen it: .*same text.*unless you know/)
   t.match(stderr, 'You may not read /prod/bank/**')
   t.match(stderr, 'Without a key, alice can still read')
-  client.list = (prefix, read) =>
-    prefix === '/' ? Promise.reject(new CountersignError('UNREACHABLE', 'No.')) : list(prefix, read)
+  client.listExposures = () => Promise.reject(new CountersignError('UNREACHABLE', 'No.'))
   t.match((await cs('person remove alice --as bob --json')).json, {
     ok: true,
     result: { areSecretsComplete: false },

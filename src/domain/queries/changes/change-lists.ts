@@ -19,9 +19,14 @@ export interface ChangeQuery {
   readonly before?: Revision
 }
 
+interface ScannedChange extends Pick<ChangeRow, 'changeId' | 'openedIndex'> {
+  /** Null if there are many. */
+  readonly paths: readonly Path[] | null
+}
+
 export interface ScannedChanges {
   /** Includes every match, and possibly changes that do not match. */
-  readonly found: readonly Pick<ChangeRow, 'changeId' | 'openedIndex'>[]
+  readonly found: readonly ScannedChange[]
   /** The `before` of the next call, or null at the end. */
   readonly next: Revision | null
 }
@@ -37,7 +42,7 @@ export function scanChanges(state: State, query: ChangeQuery & Restricted): Scan
     const rows = newestFirst(state, alike).filter((row) => row.openedIndex < (before ?? Infinity))
     return { found: rows, next: null }
   }
-  const found: ScannedChanges['found'][number][] = []
+  const found: ScannedChange[] = []
   const order = isOnlyOpen(query) ? 'moving' : 'opened'
   let looked = 0
   for (const [place, line] of state.changeList.inOrder(
@@ -48,7 +53,7 @@ export function scanChanges(state: State, query: ChangeQuery & Restricted): Scan
     const { changeId, paths } = line
     const isSeen = access === undefined || paths === null || paths.every(access.sees)
     if (isSeen && changeId.startsWith(idPrefix) && mayFit(line, query)) {
-      found.push({ changeId, openedIndex })
+      found.push({ changeId, openedIndex, paths })
     }
     if (++looked === linesMax) return { found, next: openedIndex }
   }

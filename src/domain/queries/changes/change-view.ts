@@ -282,7 +282,7 @@ function shownActivation({
   return activation
 }
 
-function revisionViews(
+export function revisionViews(
   context: ReadContext,
   change: ChangeRow,
   from: number,

@@ -335,6 +335,7 @@ function visibleReads(reads: ConfigReads, permissions: ReadPermissions): ConfigR
       return reads.related({ ...query, access })
     },
     pathsOf: (changeId) => (isChangeVisible(changeId) ? reads.pathsOf(changeId) : []),
+    revisions: (changeId) => (isChangeVisible(changeId) ? reads.revisions(changeId) : []),
     filterFor: (person, login) => reads.filterFor(person, login),
     milestones: (changeId) => (isChangeVisible(changeId) ? reads.milestones(changeId) : {}),
     firstWrites(changeId) {

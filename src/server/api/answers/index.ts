@@ -3,5 +3,6 @@
  * encodes the answer.
  */
 export { answerIncidents } from './incidents.js'
+export { answerCopies, answerExposures } from './secrets.js'
 export { answerAdoptions, answerService, answerServices } from './services.js'
 export { answerStanding } from './standing.js'

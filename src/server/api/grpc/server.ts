@@ -29,6 +29,7 @@ import {
   configMethods,
   incidentsMethods,
   invitationsMethods,
+  secretsMethods,
   servicesMethods,
   isIdentityRequired,
   readerHeader,
@@ -59,6 +60,7 @@ import { incidentsService } from './incidents-service.js'
 import { invitationsService, type InvitationsPort } from './invitations-service.js'
 import { refuseCall } from './refuse-call.js'
 import { reportHandlers, type AdoptionSource } from './report-handlers.js'
+import { secretsService } from './secrets-service.js'
 import { servicesService } from './services-service.js'
 import { metricsService } from './signals-service.js'
 import { addHealth, addReflection } from './standard-services.js'
@@ -172,6 +174,7 @@ export function startApi(options: ApiOptions): Promise<Api> {
     addService(servicesMethods, (reader) =>
       servicesService({ ...context, units }, nodeFor(node, reader)),
     )
+    addService(secretsMethods, (reader) => secretsService(context, nodeFor(node, reader)))
     addService(incidentsMethods, (reader) =>
       incidentsService({ ...context, units }, nodeFor(node, reader)),
     )

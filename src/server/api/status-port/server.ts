@@ -62,6 +62,7 @@ import { addRoutes, routes } from './routes.js'
 import type { ViewClock } from '../reading/index.js'
 import { addTimelineRoutes } from './incidents/timeline-routes.js'
 import { addValueRoutes } from './values/value-routes.js'
+import { addSecretRoutes } from './values/secret-routes.js'
 import { addServiceViewRoutes } from './values/service-routes.js'
 import { addStandingRoute } from './values/standing-route.js'
 
@@ -207,6 +208,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   addAdoptionRoute(server, readers, options.units ?? noReplicas)
   addDeploymentsRoute(server, readers.of, readers.callers)
   addServiceViewRoutes(server, readers, options.units ?? noReplicas, clock)
+  addSecretRoutes(server, readers)
   addStandingRoute(server, readers, clock)
   addTimelineRoutes(server, { readers, signals, clock })
   addValueRoutes(server, readers.of, readers.callers)

@@ -62,6 +62,7 @@ export interface ConfigReads extends Pick<
   | 'history'
   | 'paths'
   | 'pathsOf'
+  | 'revisions'
   | 'filterFor'
   | 'milestones'
   | 'changes'

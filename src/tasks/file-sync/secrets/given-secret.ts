@@ -6,7 +6,7 @@ import { readTypedJson, sealJson, sealValue } from '../../../client/api/in-brows
 import type { SealedContent, SealTarget } from '../../../client/api/index.js'
 import type { Json } from '../../../core/signing/index.js'
 import type { WrittenContent } from '../../../domain/differences/index.js'
-import { sealedBytes } from './secret-tags.js'
+import { sealedBytes } from '../../../domain/secrets/index.js'
 
 /** A ciphertext shows only that it holds JSON, and how long that is. */
 export type SecretType =

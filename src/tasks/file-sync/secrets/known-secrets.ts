@@ -4,7 +4,8 @@ import { canonicalText, type Json } from '../../../core/signing/index.js'
 import { openSealedJson, type SealedContent, type SealTarget } from '../../../client/api/index.js'
 import { sealWithKey } from '../../../client/api/internal.js'
 import type { LocalState } from '../compare/local-state.js'
-import { matchesTag, sealedBytes, withTag } from './secret-tags.js'
+import { sealedBytes } from '../../../domain/secrets/index.js'
+import { matchesTag, withTag } from './secret-tags.js'
 
 interface SecretKeys {
   /** The text of the identity files that the user has named. */

@@ -8,10 +8,8 @@
 import { createCipheriv, createHmac, hkdfSync } from 'node:crypto'
 import { invariant } from '../../../base/invariant.js'
 import { pae, type AsyncSigner } from '../../../core/signing/index.js'
+import { ageNonceBytes, ageTagBytes, splitAgeFile } from '../../../domain/secrets/index.js'
 
-const nonceBytes = 16
-const authenticatorBytes = 16
-const chunkBytes = 64 * 1024
 /** The start of a tag does not depend on the secret. It tells "another secret" from "another author". */
 const authorBytes = 4
 
@@ -33,14 +31,14 @@ export function withTag(
   secret: string,
   tagKey: Uint8Array,
 ): string {
-  const file = splitFile(ciphertext)
+  const file = splitAgeFile(ciphertext)
   invariant(file !== undefined, 'A secret of one chunk was just sealed.')
   const nonce = tagOf(file.header, secret, tagKey)
   const key = new Uint8Array(hkdfSync('sha256', fileKey, nonce, 'payload', 32))
   // The number of the chunk is 0, and the last byte marks it as the last one.
   const counter = Buffer.alloc(12).fill(1, 11)
   const cipher = createCipheriv('chacha20-poly1305', key, counter, {
-    authTagLength: authenticatorBytes,
+    authTagLength: ageTagBytes,
   })
   const payload = [cipher.update(secret, 'utf8'), cipher.final(), cipher.getAuthTag()]
   return Buffer.concat([file.header, nonce, ...payload]).toString('base64')
@@ -52,31 +50,15 @@ export function matchesTag(
   secret: string,
   tagKey: Uint8Array,
 ): boolean | undefined {
-  const file = splitFile(ciphertext)
+  const file = splitAgeFile(ciphertext)
   if (file === undefined) return undefined
   const tag = tagOf(file.header, secret, tagKey)
   const isOwn = tag.subarray(0, authorBytes).equals(file.nonce.subarray(0, authorBytes))
   return isOwn ? tag.equals(file.nonce) : undefined
 }
 
-/** Anybody can see how long a secret is. */
-export const sealedBytes = (ciphertext: string): number | undefined =>
-  splitFile(ciphertext)?.secretBytes
-
 function tagOf(header: Buffer, secret: string, tagKey: Uint8Array): Buffer {
   const author = createHmac('sha256', tagKey).update('author').update(header).digest()
   const value = createHmac('sha256', tagKey).update('secret').update(header).update(secret).digest()
-  return Buffer.concat([author.subarray(0, authorBytes), value], nonceBytes)
-}
-
-/** Returns undefined for anything but an age file of one chunk. */
-function splitFile(
-  ciphertext: string,
-): { readonly header: Buffer; readonly nonce: Buffer; readonly secretBytes: number } | undefined {
-  const file = Buffer.from(ciphertext, 'base64')
-  const end = /^age-encryption[^]*?\n--- \S+\n/.exec(file.toString('latin1'))?.[0].length
-  if (end === undefined) return undefined
-  const secretBytes = file.length - end - nonceBytes - authenticatorBytes
-  if (secretBytes > chunkBytes) return undefined
-  return { header: file.subarray(0, end), nonce: file.subarray(end, end + nonceBytes), secretBytes }
+  return Buffer.concat([author.subarray(0, authorBytes), value], ageNonceBytes)
 }

@@ -21,6 +21,7 @@ import {
   clusterMethods,
   configMethods,
   incidentsMethods,
+  secretsMethods,
 } from '../../../../src/wire/index.js'
 import { FakeCluster } from '../../../support/fake-cluster.js'
 import { proposal } from '../../../support/grpc-harness.js'
@@ -85,6 +86,9 @@ function readsOf(client: CountersignClient, changeIds: readonly string[], messag
     'incidents.list': () => client.listIncidents(),
     'incidents.timeline': () =>
       each(['/', ...paths], (prefix) => client.timeline({ prefix, from: 0, limit: 100 })),
+    'secrets.listExposures': () =>
+      each(['/', ...paths], (prefix) => client.listExposures(prefix, { withKeyFolders: true })),
+    'secrets.findCopies': () => each(changeIds, (id) => client.findCopies(id)),
     'cluster.status': () => client.status(),
     'cluster.getHealing': () => client.getHealing(),
   }
@@ -172,7 +176,12 @@ const documents = fc.array(
 
 await t.test('each call that reads is tried below', (t) => {
   const tables = { config: configMethods, changes: changesMethods, audit: auditMethods }
-  const all = Object.entries({ ...tables, incidents: incidentsMethods, cluster: clusterMethods })
+  const all = Object.entries({
+    ...tables,
+    incidents: incidentsMethods,
+    secrets: secretsMethods,
+    cluster: clusterMethods,
+  })
   const names = all.flatMap(([service, methods]) =>
     Object.keys(methods)
       .filter((name) => !others.includes(name))

@@ -7,24 +7,22 @@ import {
   listOfPart,
   partsName,
   readSealedFor,
-  type Hex32,
   type Id,
   type Ms,
   type Path,
 } from '../../core/approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import { mapInGroups } from '../../base/map-in-groups.js'
-import type { SealedContent } from '../../client/api/index.js'
-import { sealedBytes } from '../file-sync/index.js'
-import {
-  pathsAtOnce,
-  SecretVersions,
-  type HistoryClient,
-  type SecretVersion,
-  type SecretHistory,
-} from './secret-versions.js'
+import { mapInSteps, type Steps } from '../../base/steps.js'
+import type { EntryView } from '../queries/index.js'
+import { sealedBytes } from './age-file.js'
+import type { KeyFolder } from './key-folders.js'
+import { pickEntries, type Past } from './past.js'
+import { SecretVersions, type SecretVersion, type SecretHistory } from './secret-versions.js'
+
+type SealedContent = Extract<EntryView['content'], { readonly kind: 'sealed' }>
 
 export interface Exposure {
+  readonly path: Path
   readonly sealedBy: Id | null
   readonly sealedAt: Ms | null
   /** They sealed this ciphertext, or it is sealed for them. */
@@ -35,37 +33,36 @@ export interface Exposure {
   readonly formerlyKnownTo: readonly Id[]
   /** True if the history has a plain value that may be this secret. */
   readonly wasPlain: boolean
-  /** False if some of the history is restricted or did not arrive, so that others may know it too. */
+  /** False if some of the history is restricted, so that others may know it too. */
   readonly isHistoryComplete: boolean
+  /** It is sealed for these. Empty if its key is external. */
+  readonly services: readonly Id[]
+}
+
+export interface Exposures {
+  readonly exposures: readonly Exposure[]
+  readonly keyFolders: readonly KeyFolder[]
 }
 
 /** What is known of those in `maybeKnownTo`. An author's tag cannot tell more, because it takes the plain secret. */
 export const alikeSecretText =
   'another secret that could be the same text, such as one of equal length in another environment or an earlier version'
 
-interface Secret {
-  readonly path: Path
-  readonly content: SealedContent
-}
-
-/** Returns an answer for each secret, in order. When the signal aborts, it answers with what it has read. */
-export async function whoHasSeen(
-  client: HistoryClient,
-  secrets: readonly Secret[],
-  { clusterId, signal }: { readonly clusterId: Hex32; readonly signal: AbortSignal },
-): Promise<readonly Exposure[]> {
+/** Answers for each sealed value under the prefix, in the order of their paths. */
+export function* whoHasSeen(now: Past, prefix: string): Steps<readonly Exposure[]> {
+  const secrets = yield* pickEntries(now, prefix, ({ path, content }) =>
+    content.kind === 'sealed' ? { path, content } : undefined,
+  )
   if (secrets.length === 0) return []
-  const history = new SecretVersions(client, clusterId, signal)
-  const paths = secrets.map(({ path }) => path)
-  await history.readWrites(paths)
-  // The secrets' own paths tell more than their namesakes, so they come first.
-  await mapInGroups(paths, (path) => history.at(path), pathsAtOnce)
-  const namesakes = namesakesIn(history, [...((await history.changesAt)?.keys() ?? [])])
-  const answer = async ({ path, content }: Secret): Promise<Exposure> => {
-    const { versions, isComplete } = await readRelated(history, path, namesakes)
-    return { ...compareVersions(content, versions), isHistoryComplete: isComplete }
+  const history = yield* SecretVersions.open(now)
+  const namesakes = yield* namesakesIn(history)
+  const exposures: Exposure[] = []
+  for (const { path, content } of secrets) {
+    const { versions, isComplete } = yield* readRelated(history, path, namesakes)
+    exposures.push({ path, ...compareVersions(content, versions), isHistoryComplete: isComplete })
+    yield 0
   }
-  return mapInGroups(secrets, answer, pathsAtOnce)
+  return exposures
 }
 
 const nameOf = (path: Path): string => path.slice(path.lastIndexOf('/'))
@@ -79,24 +76,26 @@ interface Namesakes {
 }
 
 /** Hundreds of services can have a secret of one name, so each name is indexed once. */
-function namesakesIn(
-  history: SecretVersions,
-  all: readonly Path[],
-): (path: Path) => Promise<Namesakes> {
-  const byName = groupedBy(all, nameOf)
-  const known = new Map<string, Promise<Namesakes>>()
-  async function index(name: string): Promise<Namesakes> {
+function* namesakesIn(history: SecretVersions): Steps<(path: Path) => Steps<Namesakes>> {
+  const byName = new Map<string, Path[]>()
+  yield* mapInSteps(history.changesAt.keys(), (path) => {
+    const paths = byName.get(nameOf(path)) ?? []
+    paths.push(path)
+    byName.set(nameOf(path), paths)
+  })
+  const known = new Map<string, Namesakes>()
+  function* index(name: string): Steps<Namesakes> {
     const ties: { readonly path: Path; readonly tie: string }[] = []
     let isComplete = true
     for (const path of byName.get(name) ?? []) {
-      const found = await history.at(path)
+      const found = yield* history.at(path)
       isComplete &&= found.isComplete
       for (const tie of tiesOf(path, found.versions.flatMap(keysOf))) ties.push({ path, tie })
     }
     return { byTie: groupedBy(ties, ({ tie }) => tie), isComplete }
   }
-  return (path) => {
-    const found = known.get(nameOf(path)) ?? index(nameOf(path))
+  return function* (path) {
+    const found = known.get(nameOf(path)) ?? (yield* index(nameOf(path)))
     known.set(nameOf(path), found)
     return found
   }
@@ -106,16 +105,16 @@ const tiesOf = (path: Path, keys: readonly string[]): ReadonlySet<string> =>
   new Set([...keys, withoutEnvironment(path)])
 
 /** A ciphertext is bound to its path, so a rename, a promotion and a move to a shared prefix all seal it again. */
-async function readRelated(
+function* readRelated(
   history: SecretVersions,
   start: Path,
-  namesakesOf: (path: Path) => Promise<Namesakes>,
-): Promise<SecretHistory> {
+  namesakesOf: (path: Path) => Steps<Namesakes>,
+): Steps<SecretHistory> {
   const related = new Set([start])
   const versions: SecretVersion[] = []
   let isComplete = true
   for (const path of related) {
-    const own = await history.at(path)
+    const own = yield* history.at(path)
     isComplete &&= own.isComplete
     for (const version of own.versions) {
       versions.push(version)
@@ -124,10 +123,11 @@ async function readRelated(
     related.add(listOfPart(path) ?? path)
     const keys = own.versions.flatMap(keysOf)
     if (keys.length === 0) continue
-    const namesakes = await namesakesOf(path)
+    const namesakes = yield* namesakesOf(path)
     isComplete &&= namesakes.isComplete
     for (const tie of tiesOf(path, keys))
       for (const other of namesakes.byTie.get(tie) ?? []) related.add(other.path)
+    yield 0
   }
   return { versions, isComplete }
 }
@@ -145,7 +145,7 @@ const servicesOf = (sealed: SealedContent): readonly Id[] =>
 function compareVersions(
   secret: SealedContent,
   versions: readonly SecretVersion[],
-): Omit<Exposure, 'isHistoryComplete'> {
+): Omit<Exposure, 'path' | 'isHistoryComplete'> {
   const same = versions.filter(
     ({ content }) => content.kind === 'sealed' && content.ciphertext === secret.ciphertext,
   )
@@ -162,6 +162,7 @@ function compareVersions(
     knownTo: [...known],
     maybeKnownTo: [...maybe].filter((id) => !known.has(id)),
     formerlyKnownTo: [...new Set(holdersOf(versions))].filter((id) => !maybe.has(id)),
+    services: servicesOf(secret),
     wasPlain: alike.some(({ content }) => content.kind !== 'sealed'),
   }
 }
