@@ -22,6 +22,7 @@ const options = {
   flags: { type: 'boolean' },
   agent: { type: 'boolean' },
   'fan-out': { type: 'boolean' },
+  growth: { type: 'boolean' },
   stalls: { type: 'boolean' },
   only: { type: 'string' },
   dir: { type: 'string' },

@@ -22,6 +22,7 @@ async function chosen(flags: BenchFlags): Promise<Benchmark> {
   if (flags.flags) return (await import('./flags/report.js')).runFlags
   if (flags.agent) return (await import('./agent/report.js')).runAgent
   if (flags['fan-out']) return (await import('./fan-out/report.js')).runFanOut
+  if (flags.growth) return (await import('./growth/report.js')).runGrowth
   if (flags.stalls) return (await import('./stalls/report.js')).runStalls
   if (flags.large) return (await import('./import/large-change.js')).runLargeChange
   if (flags.import) return (await import('./import/report.js')).runImport

@@ -49,12 +49,28 @@ export class Contender {
   }
 
   static async start(setup: Setup, folder: string): Promise<Contender> {
-    const { program, roundTripMs, access } = setup
-    await mkdir(folder)
+    const init = setup.access === 'private' ? ['--private'] : []
+    const directory = await Contender.found(setup.program, folder, init)
+    if (setup.roundTripMs > 0) await makeRoomForProxies(directory)
+    return Contender.launch(setup, folder)
+  }
+
+  /** Creates an example cluster with these options of `init`, and returns its directory. */
+  static async found(
+    program: string,
+    folder: string,
+    options: readonly string[],
+    environment: Readonly<Record<string, string>> = {},
+  ): Promise<string> {
+    await mkdir(folder, { recursive: true })
+    const init = ['init', '--example', ...options, ...loopbackNodes(3)]
+    await runOrThrow(program, folder, init, { ...environmentIn(folder), ...environment })
+    return path.join(folder, 'cluster')
+  }
+
+  static async launch(setup: Setup, folder: string): Promise<Contender> {
+    const { program, roundTripMs } = setup
     const directory = path.join(folder, 'cluster')
-    const init = ['init', '--example', ...(access === 'private' ? ['--private'] : [])]
-    await runOrThrow(program, folder, [...init, ...loopbackNodes(3)], environmentIn(folder))
-    if (roundTripMs > 0) await makeRoomForProxies(directory)
     const environment = { COUNTERSIGN_LOG_LEVEL: 'warn', ...liftedLimits }
     const running = await launch({ directory, program, environment, readyWithinMs: 120_000 })
     const contender = new Contender(setup, folder, running)

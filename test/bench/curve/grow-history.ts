@@ -15,7 +15,7 @@ import type { Command } from '../../../src/core/state-machine/index.js'
 import { openStores, type AuditLeaf, type StoreWrite } from '../../../src/server/storage/index.js'
 import type { BenchPeople } from '../bench-cluster.js'
 import { freshPath, withdrawal } from '../messages.js'
-import { readPeople } from '../stalls/people.js'
+import { readPeople } from '../people.js'
 import { nextChangeId } from '../../../cluster/testing/harness/change-ids.js'
 
 const changesPerTick = 200

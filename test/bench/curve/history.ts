@@ -11,7 +11,7 @@ import { NodeProcess } from '../../../src/tasks/provisioning/launcher/node-proce
 import { liftedLimits, loopbackNodes } from '../bench-cluster.js'
 import { progress } from '../command-line.js'
 import { cpuSeconds, median, residentMiB } from '../cost.js'
-import { readPeople } from '../stalls/people.js'
+import { readPeople } from '../people.js'
 import { growHistory } from './grow-history.js'
 import { commit } from './window.js'
 

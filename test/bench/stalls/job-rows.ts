@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
-import { runScript } from './large-cluster.js'
+import { runScript } from '../run-script.js'
 import { fresh, until, type Row, type ClusterDriver } from './cluster-driver.js'
 
 async function run(driver: ClusterDriver, ...words: readonly string[]): Promise<void> {
@@ -79,6 +79,6 @@ export const jobRows: readonly Row[] = [
     covers: ['scrub', 'recovery'],
     before: ({ cluster }) => cluster.running.stop(),
     run: ({ cluster, leader }) =>
-      runScript('scrub.js', [leader.config], { STALLS_FILE: cluster.turns.file }),
+      runScript('stalls/scrub.js', [leader.config], { STALLS_FILE: cluster.turns.file }),
   },
 ]

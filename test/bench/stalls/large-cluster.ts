@@ -1,5 +1,4 @@
 /** Three real nodes with a large state, each with the event loop probe, a webhook and a source of metrics. */
-import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -7,10 +6,10 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { launch, type RunningCluster } from '../../../src/tasks/provisioning/launcher/launch.js'
 import { runProgram } from '../../../cluster/testing/harness/program.js'
 import { loopbackNodes } from '../bench-cluster.js'
+import { runScript } from '../run-script.js'
 import type { Size } from './large-state.js'
 import { TurnFile } from '../../../cluster/testing/harness/turn-file.js'
 
@@ -25,28 +24,13 @@ export interface LargeCluster {
 
 export const exporterToken = 'stalls'
 
-/** Runs a program of this folder in a child process, and waits for its exit. */
-export async function runScript(
-  name: string,
-  words: readonly string[],
-  environment: Readonly<Record<string, string>> = {},
-): Promise<void> {
-  const file = fileURLToPath(new URL(name, import.meta.url))
-  const child = spawn(process.execPath, [file, ...words], {
-    stdio: ['ignore', 'ignore', 'inherit'],
-    env: { ...process.env, ...environment },
-  })
-  const [code] = (await once(child, 'exit')) as [number | null]
-  if (code !== 0) throw new Error(`${name} has failed`)
-}
-
 /** Starts the cluster in `directory`, and creates it first if the directory does not exist. */
 export async function startLargeCluster(directory: string, size: Size): Promise<LargeCluster> {
   if (!existsSync(directory)) {
     const made = await runProgram(['init', '--example', '--dir', directory, ...loopbackNodes(3)])
     if (made.code !== 0) throw new Error(`init failed:\n${made.stderr}`)
     const NODE_OPTIONS = '--max-old-space-size=6144'
-    await runScript('make-history.js', [directory, JSON.stringify(size)], { NODE_OPTIONS })
+    await runScript('stalls/make-history.js', [directory, JSON.stringify(size)], { NODE_OPTIONS })
   }
   let notices = 0
   const receiver = createServer((request, response) => {

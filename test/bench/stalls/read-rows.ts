@@ -108,6 +108,13 @@ export const rpcRows: readonly Row[] = [
     client.listWaiting({ person: 'bob', limit: 1000 }),
   ),
   rpc('Changes.ListRelated', 'of all paths', ({ client }) => client.listRelated({ path: '/' })),
+  rpc('Secrets.ListExposures', 'of all paths', ({ client }) =>
+    client.listExposures('/', { withKeyFolders: true }),
+  ),
+  rpc('Secrets.FindCopies', 'of ten large values, among others', async (driver) => {
+    const { changeId, modRevision } = (await driver.client.get(largePath(50))).value
+    await driver.client.findCopies(changeId, { before: modRevision })
+  }),
   rpc('Changes.ListStanding', 'all', ({ client }) => client.listStanding()),
   rpc('Changes.List', 'filters that match few', async ({ client }) => {
     await client.listChanges({ prefix: oldPath })
@@ -277,6 +284,12 @@ export const routeRows: readonly Row[] = [
   route('/rollbacks', 'all, and of a path', '/rollbacks', `/rollbacks?path=${oldPath}`),
   route('/related', 'all, and of a path', '/related', `/related?path=${oldPath}`),
   route('/timeline', 'the last hour, and all time', '/timeline', '/timeline?from=0'),
+  route('/secrets/exposures'),
+  route(
+    '/secrets/copies',
+    'of a small change',
+    async (driver) => `/secrets/copies?changeId=${await changeOf(driver, oldPath)}`,
+  ),
   route('/freezes'),
   route('/deployments'),
   route('/incidents'),
