@@ -116,11 +116,13 @@ export const configOperations = described(
     ...reading,
     operationId: 'listValues',
     summary: 'Read or follow the values under a prefix',
-    description:
-      'The answer is a list, or with `tree` one nested object. `/config/` has all values.',
+    description: 'The answer is a list, or with `tree` one nested object.',
     url: '/config/:prefix/',
     params: objectOf({
-      prefix: explained(text, 'A prefix without its last slash, such as `prod/shop`.'),
+      prefix: explained(
+        text,
+        'A prefix without its last slash, such as `prod/shop`, or `/` for all values. Its slashes may be escaped.',
+      ),
     }),
     response: answersWith({
       'application/json': { schema: { anyOf: [list, { ...anyObject, title: 'Tree' }] } },

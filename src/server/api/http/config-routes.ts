@@ -18,7 +18,7 @@ import { entriesPage, readInSlices, valueAt } from '../reading/index.js'
 import { answerError, securityHeaders } from './server.js'
 import { Encoded, sendJson } from './send-json.js'
 import { eventStreamType, frameEvent } from './event-stream.js'
-import { readFor } from './requests.js'
+import { readFor, unescapedPath } from './requests.js'
 import {
   bodyOf,
   ConfigStreams,
@@ -319,13 +319,10 @@ const streamHeaders = { 'content-type': eventStreamType } as const
 /** A path without a value has revision 0, so a reader can wait for its first value. */
 const absentTag = '"0"'
 
-/**
- * Returns the path or prefix that a request names. A client that takes it for one parameter escapes its slashes, also the
- * first, and some escape "~". No client escapes other characters of a path, so they stay and are refused.
- */
+/** Returns the path or prefix that a request names. As a parameter it may bring its own first slash, or be only that. */
 export function prefixIn({ url }: FastifyRequest): string {
   const [escaped = ''] = url.slice(routePrefix.length).split('?')
-  return escaped.replace(/^\/%2f/i, '/').replace(/%(2f|7e)/gi, decodeURIComponent)
+  return unescapedPath(escaped.replace(/^\/%2f(\/$)?/i, '/'))
 }
 
 /** Throws INPUT_INVALID. */

@@ -49,6 +49,7 @@ export {
   readFor,
   requestIdFor,
   senderOf,
+  unescapedPath,
 } from './requests.js'
 export { nodeConfigLimits } from './limits.js'
 export { fastifyWithSchemasOnDemand } from './schemas-on-demand.js'

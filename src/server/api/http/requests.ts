@@ -173,3 +173,11 @@ export function senderOf({ raw, ip, headers }: FastifyRequest): string {
   // Some append the port too.
   return [entry, hostIn(entry)].find((one) => isIP(one) !== 0) ?? ip
 }
+
+/**
+ * A client that takes a path for one parameter escapes its slashes, and some escape "~". No client escapes other
+ * characters of our paths, so those stay as they are, and name nothing.
+ */
+export function unescapedPath(escaped: string): string {
+  return escaped.replace(/%(2f|7e)/gi, decodeURIComponent)
+}

@@ -34,7 +34,7 @@ const bytes: Schema = { type: 'string', format: 'binary' }
 
 function auditLog(base: string, name: string, which: string) {
   const resource =
-    'Such as `tile/0/000`, `tile/entries/x001/234.p/5` or `parts/DIGEST`. Its slashes must not be escaped.'
+    '`tile/LEVEL/INDEX`, `tile/entries/INDEX` or `parts/DIGEST`. The index 5 is `005`, and 1234 is `x001/234`. A partial tile or bundle ends in `.p/WIDTH`. Its slashes may be escaped.'
   return {
     checkpoint: described({
       operationId: `get${name}Checkpoint`,

@@ -19,6 +19,7 @@ import {
   pageOnly,
   readFor,
   securityHeaders,
+  unescapedPath,
   withQuery,
   type RouteRow,
 } from '../http/index.js'
@@ -107,8 +108,8 @@ function addResources(
   const { audit } = node
   const { resource: config } = base === prefix ? operations.log : operations.witnessedLog
   server.get(`${base}*`, { config }, async (request, reply) => {
-    // Use the raw URL, so that percent-encoding cannot give a resource a second name.
-    const path = request.url.slice(base.length)
+    // Access, caching and the read all go by this one name, so no spelling gets past a check.
+    const path = unescapedPath(request.url.slice(base.length))
     const isHashes = parsePath(path)?.kind === 'hashes'
     if (!isHashes) admitToLog(request)
     const isGuarded = !isHashes && !(isLogOpen && servesLogToAll(node.present, isLogOpen))

@@ -116,6 +116,22 @@ await t.test('hashes stay public, and no cache keeps entries', async (t) => {
   t.notMatch((await tried('status')).stderr, /tlog/)
 })
 
+await t.test('escaped slashes change neither who may read nor what caches keep', async (t) => {
+  const allowed = { authorization: `Bearer ${await tokenOf('alice')}` }
+  const answerTo = async (url: string, headers: Record<string, string>): Promise<unknown> => {
+    const answer = await fetch(`${node.url}/tlog/${url}`, { headers })
+    await answer.arrayBuffer()
+    return [answer.status, answer.headers.get('cache-control')]
+  }
+  for (const path of [bundlePath, bundlePath.replace('entries', '0')]) {
+    for (const headers of [{}, allowed]) {
+      const usual = await answerTo(path, headers)
+      for (const url of [encodeURIComponent(path), `witnessed/${path.replace('/', '%2f')}`])
+        t.strictSame(await answerTo(url, headers), usual, url)
+    }
+  }
+})
+
 await t.test('the commands that read the log work with a key, and ask for one', async (t) => {
   for (const words of [
     ['audit', 'replay'],

@@ -77,6 +77,7 @@ function methodOf(name: string): ServiceDefinition[string] {
 /** For each route, what replaces its parameter or follows it. */
 function routesFor({ changeIds, prefixes, paths, logPaths }: Subjects): Table<string> {
   const plain = ['']
+  const resources = [...logPaths, ...logPaths.map(encodeURIComponent)]
 
   return {
     telling: {
@@ -105,8 +106,8 @@ function routesFor({ changeIds, prefixes, paths, logPaths }: Subjects): Table<st
         ...changeIds.map((id) => `?change=${id}`),
       ],
       'GET /timeline': plain,
-      'GET /tlog/*': logPaths,
-      'GET /tlog/witnessed/*': logPaths,
+      'GET /tlog/*': resources,
+      'GET /tlog/witnessed/*': resources,
     },
     others: {
       'POST /previews': plain,

@@ -173,7 +173,7 @@ await t.test('a client may escape the slashes of a path, as generated ones do', 
   t.match(await read('prod%2Fx/?after=%2Fprod%2Fx%2Fa&limit=1'), {
     entries: [{ path: '/prod/x/b', revision, value: 2 }],
   })
-  t.strictSame(await read('%2F'), await read(''))
+  for (const all of ['%2F', '%2F/']) t.strictSame(await read(all), await read(''), all)
   for (const path of ['%2F%2Fprod%2Fx%2Fa', 'prod%252Fx%252Fa', 'prod%2Fy%2F..%2Fx%2Fa'])
     t.match(await read(path), { error: { code: 'INPUT_INVALID' } }, path)
 })

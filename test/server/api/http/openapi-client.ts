@@ -30,7 +30,6 @@ interface Document {
 
 export interface Request {
   readonly params?: Readonly<Record<string, string>>
-  readonly keepsSlashes?: boolean
   readonly query?: Readonly<Record<string, string>>
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: object
@@ -71,9 +70,8 @@ export async function call(
   const operation = operations.find(({ operationId }) => operationId === name)
   if (operation === undefined) throw new Error(`The document has no ${name}.`)
   const { params = {}, query = {}, body, token } = request
-  const escape = request.keepsSlashes === true ? encodeURI : encodeURIComponent
   const path = operation.template.replace(/\{(\w+)\}/g, (_, key: string) =>
-    escape(params[key] ?? ''),
+    encodeURIComponent(params[key] ?? ''),
   )
   const takes = (scheme: string): boolean =>
     token !== undefined && (operation.security ?? []).some((one) => scheme in one)

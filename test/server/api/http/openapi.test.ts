@@ -73,7 +73,7 @@ localPort.serve(modRevision - 1, { mode: 'fast' })
 localPort.serve(modRevision, { mode: 'fast', timeout: 5 })
 const edge = await cluster.startEdge('edge', '--as=bob')
 const urls = { node: cluster.place.url, edge: edge.url, replica: localPort.url }
-const { bundlePath } = await cluster.readLog()
+const { bundlePath, logPaths } = await cluster.readLog()
 
 await t.test('the real servers have the routes of the document, and no unmarked one', async (t) => {
   t.strictSame(Object.keys((await documentOf(routes)).paths), Object.keys(document.paths))
@@ -82,10 +82,14 @@ await t.test('the real servers have the routes of the document, and no unmarked 
 const value = { path: 'prod/shop/timeout' }
 const shop = { prefix: 'prod/shop' }
 const replica = { unit: 'shop-1', reads: ['/prod/shop/'], revision: 1 }
-const resource = { params: { resource: bundlePath }, keepsSlashes: true }
 
 type Case = readonly [status: number, request: Request]
 const plain: readonly Case[] = [[200, {}]]
+const resources = [
+  bundlePath,
+  bundlePath.replace('entries', '0'),
+  ...logPaths.filter((one) => one.startsWith('parts/')),
+].map((resource): Case => [200, { params: { resource } }])
 
 /** In this order, so that the lists have a replica. */
 const cases: Readonly<Record<string, readonly Case[]>> = {
@@ -103,6 +107,7 @@ const cases: Readonly<Record<string, readonly Case[]>> = {
   listValues: [
     [200, { params: shop, schema: 'EntryList' }],
     [200, { params: { prefix: 'sys' }, query: { limit: '1' }, schema: 'EntryList' }],
+    [200, { params: { prefix: '/' }, query: { limit: '1' }, schema: 'EntryList' }],
     [200, { params: shop, query: { tree: 'true' }, schema: 'Tree' }],
     [304, { params: shop, headers: { 'If-None-Match': '*' } }],
   ],
@@ -130,10 +135,10 @@ const cases: Readonly<Record<string, readonly Case[]>> = {
   getService: [[200, { query: { name: 'shop' } }]],
   getReceipt: [[200, { params: { changeId }, query: { lineage: 'true' } }]],
   getLogCheckpoint: plain,
-  getLogResource: [[200, resource]],
+  getLogResource: resources,
   // This cluster has no witness, and no source of metrics.
   getWitnessedLogCheckpoint: [[503, {}]],
-  getWitnessedLogResource: [[200, resource]],
+  getWitnessedLogResource: resources,
   exportMetrics: [[401, { body: {} }]],
 }
 

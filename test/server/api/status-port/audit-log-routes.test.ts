@@ -134,6 +134,27 @@ await t.test('detached parts by their digest', async (t) => {
   t.equal((await server.inject(`/tlog/parts/${'0'.repeat(64)}`)).statusCode, 404)
 })
 
+await t.test('a client may escape the slashes, as generated ones do', async (t) => {
+  const server = await setup(t)
+  const read = async (url: string): Promise<unknown> => {
+    const { statusCode, headers, rawPayload } = await server.inject(url)
+    return [statusCode, headers['cache-control'], rawPayload.toString('hex')]
+  }
+  const tiles = ['000', '001.p/44'].flatMap((at) => [`tile/0/${at}`, `tile/entries/${at}`])
+  for (const path of [...tiles, `parts/${detachedDigest(partOf(0))}`]) {
+    for (const base of ['/tlog/', '/tlog/witnessed/'])
+      t.strictSame(await read(base + encodeURIComponent(path)), await read(base + path), path)
+  }
+})
+
+await t.test('it may also escape those of an index above 999', async (t) => {
+  // Such a log has a quarter of a million leaves, so the store only says what it is asked for.
+  t.capture(AuditView.prototype, 'resource', (path) => Promise.resolve(Buffer.from(path)))
+  const server = await setup(t)
+  for (const path of ['tile/0/x001/234', 'tile/entries/x001/x234/567.p/8'])
+    t.equal((await server.inject(`/tlog/${encodeURIComponent(path)}`)).payload, path)
+})
+
 const hostile = [
   '',
   'tile',
@@ -159,6 +180,10 @@ const hostile = [
   '../identity',
   '%2e%2e/identity',
   '..%2fidentity',
+  'tile%2F..%2F..%2Fidentity',
+  'parts%2F..%2Fhead',
+  'tile%252F0%252F000',
+  '%2Ftile%2F0%2F000',
   'tile/../../identity',
   'pending/000',
   'tile/0/000?x=1',
