@@ -57,9 +57,9 @@ function ruleChooserOf(key: string, targeted: Targeted): (user: User) => Chosen 
   return (user) => {
     const matching = rules.filter(({ tests }) => tests.every((holds) => holds(user)))
     if (!needsKey(matching)) return matching.find(isWhole) ?? 'no rule'
-    if (user.targetingKey === undefined) return 'no key'
+    if (user.hashKey === undefined) return 'no key'
     const pairs = pairsOf(sharesOf(order, matching))
-    return ruleFor(matching, assign(key, user.targetingKey, pairs)) ?? 'no rule'
+    return ruleFor(matching, assign(key, user.hashKey, pairs)) ?? 'no rule'
   }
 }
 

@@ -3,8 +3,8 @@
  * (docs/reference/readers.md#flags has the algorithm). Two shares grow from opposite ends of the hash range, so that
  * neither takes users from the other while there is room. Each further pair divides the remaining users by a hash of its own.
  */
-import { sha256Latin1 } from '../../core/signing/index.js'
 import type { FlagRule } from './flag.js'
+import type { KeyHasher } from './key-hasher.js'
 
 export interface Share {
   readonly variant: string
@@ -67,12 +67,11 @@ export function assignmentIn(
 
 export function assign(
   key: string,
-  targetingKey: string,
+  hashKey: KeyHasher,
   pairs: readonly SharePair[],
 ): ShareAssignment {
   for (const [at, pair] of pairs.entries()) {
-    const text = at === 0 ? `${key}\0${targetingKey}` : `${key}\0${targetingKey}\0${at}`
-    const digest = sha256Latin1(text)
+    const digest = hashKey(`${key}\0`, at === 0 ? '' : `\0${at}`)
     const hash = [0, 1, 2, 3].reduce((sum, byte) => sum * 256 + digest.charCodeAt(byte), 0)
     const assignment = assignmentIn(pair, hash)
     if (assignment !== undefined) return assignment

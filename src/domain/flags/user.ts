@@ -1,4 +1,5 @@
 /** The attributes of the user for whom a flag is evaluated. */
+import { keyHasherOf, type KeyHasher } from './key-hasher.js'
 
 /** The attributes of a user, including `targetingKey`. */
 export type UserContext = Readonly<Record<string, unknown>>
@@ -8,6 +9,7 @@ export class User {
   /** Undefined if the context has none. */
   readonly targetingKey: string | undefined
   readonly #context: UserContext
+  #hashKey: KeyHasher | undefined
   #items: Map<string, ReadonlySet<unknown>> | undefined
   #read: Map<string, Map<unknown, readonly unknown[]>> | undefined
 
@@ -16,6 +18,12 @@ export class User {
     const key = typeof given === 'boolean' ? undefined : comparable(given)
     this.targetingKey = typeof key === 'string' && key !== '' ? key : undefined
     this.#context = context
+  }
+
+  /** Undefined without a targeting key. */
+  get hashKey(): KeyHasher | undefined {
+    if (this.targetingKey === undefined) return undefined
+    return (this.#hashKey ??= keyHasherOf(this.targetingKey))
   }
 
   /** An attribute that is a list, such as a user's roles, needs one accepted item. */
