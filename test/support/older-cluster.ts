@@ -15,20 +15,27 @@ import { exampleKeys } from '../../src/server/node/config/index.js'
 import { initialiseDataDirectory } from '../../src/server/storage/index.js'
 import { reporterId } from '../../src/tasks/provisioning/index.js'
 
-/**
- * Rewrites the folder that `init` has just written. No node may have run from it. With `isUnstated`, the genesis says 16
- * and has its level in the nodes' owner, as 0.5 and 0.6 wrote that of a public cluster.
- */
+/** With `isUnstated`, the genesis says 16 and has its level in the nodes' owner, as 0.5 and 0.6 wrote that of a public cluster. */
 export async function lowerLevel(
   directory: string,
   level: number,
   { isUnstated = false } = {},
 ): Promise<void> {
   if (level === featureLevelMax) return
+  await editGenesis(directory, (founded) => {
+    const older = olderGenesis(founded, level)
+    return isUnstated ? withUnstatedLevel(older) : older
+  })
+}
+
+/** Rewrites the folder that `init` has just written. No node may have run from it. */
+export async function editGenesis(
+  directory: string,
+  edit: (founded: Genesis) => Genesis,
+): Promise<void> {
   const at = (...names: readonly string[]): string => path.join(directory, ...names)
   const founded = JSON.parse(await readFile(at('genesis.json'), 'utf8')) as Genesis
-  const older = olderGenesis(founded, level)
-  const bytes = encodeCanonical(asJson(isUnstated ? withUnstatedLevel(older) : older))
+  const bytes = encodeCanonical(asJson(edit(founded)))
   const decoded = decodeGenesis(bytes)
   if (decoded.kind === 'refused') throw new Error(decoded.refusal.message)
   const { clusterId, genesis } = decoded

@@ -5,7 +5,7 @@ import type { CountersignClient, ProposedOp } from '../../client/api/index.js'
 import { readRestrictions, type ChangeRequest } from '../../client/changes/index.js'
 import { planRewrite } from '../../tasks/file-sync/index.js'
 import type { Session } from '../session.js'
-import { proposeAfterRewrites } from './propose-several.js'
+import { proposeAfterRewrites } from './propose-rewrites.js'
 import type { Awaited } from './wait.js'
 
 export async function proposePrivate(

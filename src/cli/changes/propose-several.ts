@@ -1,4 +1,4 @@
-/** Proposes what has different readers as separate changes: the values of `--rewrite`, and those of `--promote`. */
+/** Proposes what has different readers as separate changes, such as the values of `--promote`. */
 import {
   folderOfLayout,
   isLayoutPath,
@@ -7,8 +7,7 @@ import {
   type Hex16,
   type Path,
 } from '../../core/approval/index.js'
-import { CountersignError } from '../../base/errors.js'
-import { badInput, usage, withAdvice } from '../../base/failures.js'
+import { badInput } from '../../base/failures.js'
 import { pushAll } from '../../base/lists.js'
 import { counted } from '../../base/wording.js'
 import { groupedBy } from '../../base/grouped-by.js'
@@ -18,28 +17,14 @@ import {
   previewMessage,
   readPolicies,
   readReadership,
-  onBaseOf,
   type ChangeRequest,
   type ComposedChange,
 } from '../../client/changes/index.js'
-import {
-  type RewritePlan,
-  afterRewrites,
-  lostLines,
-  placesToRewrite,
-  planRewrite,
-  quotaNext,
-  refuseHeldBack,
-  requestOfRewrite,
-  rewriteBefore,
-  splitLayout,
-  withoutNeedless,
-} from '../../tasks/file-sync/index.js'
+import { lostLines, splitLayout } from '../../tasks/file-sync/index.js'
 import type { CountersignClient, ProposedOp } from '../../client/api/index.js'
 import type { Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { warnOfUnreadable } from '../values/unreadable.js'
 import { asDryRunEnd, DryRunEnd } from '../dry-run.js'
 import { foresee, refusalIn } from './foresee.js'
 import { askToLeaveOut } from './leave-out.js'
@@ -47,82 +32,6 @@ import { proposeChange } from './propose-change.js'
 import { ratingAuthor } from './rating-author.js'
 import type { Awaited } from './wait.js'
 import { isSameWritten } from '../../domain/differences/index.js'
-
-export async function proposeRewrite(
-  session: Session,
-  request: ChangeRequest,
-  places: readonly string[],
-): Promise<readonly Awaited[]> {
-  if (request.ops.length > 0) {
-    throw usage('--rewrite alters no value.', 'Propose the other values as a change of their own.')
-  }
-  const client = await session.client()
-  const plan = await planRewrite(client, (await session.cluster()).clusterId, places)
-  if (plan.entries.length === 0) {
-    throw badInput(
-      `There are no values to write again at ${places.join(', ')}.`,
-      'Give a prefix that ends with a slash. A glob with * selects nothing, and only keeps its paths apart.',
-    )
-  }
-  for (const place of places.filter((one) => one.endsWith('/')))
-    await warnOfUnreadable(session, place)
-  return proposePlan(session, request, plan)
-}
-
-/**
- * Proposes a restriction. If readers still need what it would hide, the rewrites that free them of that
- * are proposed first, and it waits for them.
- */
-export async function proposeAfterRewrites(
-  session: Session,
-  request: ChangeRequest,
-  planFor: (places: readonly string[]) => Promise<RewritePlan>,
-): Promise<readonly Awaited[]> {
-  const client = await session.client()
-  const author = await ratingAuthor(session)
-  const { signer } = await session.signer()
-  const compose = (earlier: readonly Hex16[] = []): Promise<ComposedChange> =>
-    composeChange(client, afterRewrites(request, earlier), author)
-  const { result } = await previewMessage(client, (await compose()).message, signer)
-  const places = result.kind === 'refused' ? placesToRewrite(result.refusal) : []
-  if (result.kind !== 'refused' || places.length === 0) return proposeChange(session, compose)
-  const plan = withoutNeedless(await planFor(places), result.refusal)
-  return proposePlan(session, rewriteBefore(request), plan, compose).catch(sayHowToGoOn)
-}
-
-function sayHowToGoOn(thrown: unknown): never {
-  const isFull =
-    thrown instanceof CountersignError &&
-    thrown.code === 'QUOTA_EXCEEDED' &&
-    thrown.details['quota'] !== 'perDay'
-  if (!isFull) throw thrown
-  throw withAdvice(thrown, `${quotaNext} Then run this command again: it proposes what is left.`)
-}
-
-async function proposePlan(
-  session: Session,
-  request: ChangeRequest,
-  plan: RewritePlan,
-  composeLast?: (earlier: readonly Hex16[]) => Promise<ComposedChange>,
-): Promise<readonly Awaited[]> {
-  const client = await session.client()
-  await refuseHeldBack(client, plan)
-  for (const remark of plan.remarks) session.output.warn(escapeLine(remark))
-  // A value that is written meanwhile must make the change stale, and not be undone by it.
-  const base = onBaseOf(plan.entries, null, client)
-  const parts = composeLast ? [...plan.rewrites, composeLast] : plan.rewrites
-  const compose: ComposePart<(typeof parts)[number]> = async (part, _place, earlier) => {
-    if (typeof part === 'function') return part(earlier)
-    const rewrite = requestOfRewrite(plan, request, part, { earlier, count: parts.length })
-    return { ...(await composeRewrite(session, base, rewrite)), isRewrite: true }
-  }
-  return proposeEach(
-    session,
-    parts,
-    compose,
-    (part) => typeof part === 'function' || part.losesNames,
-  )
-}
 
 /** A rollback could bring the old layout back. So a rewrite gets stages and a rollback only if the nodes or its author ask for them. */
 export async function composeRewrite(
@@ -204,7 +113,7 @@ async function splitIfLayout(
     .filter((put) => !isSameWritten(active.get(put.path), { kind: 'value', value: put.value }))
 }
 
-type ComposePart<Part> = (
+export type ComposePart<Part> = (
   part: Part,
   place: string,
   earlier: readonly Hex16[],

@@ -36,7 +36,8 @@ import { offeringToSeal } from '../sealing/offer-to-seal.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 import { proposePrivate } from './propose-private.js'
-import { proposeByReaders, proposeRewrite } from './propose-several.js'
+import { proposeRewrite } from './propose-rewrites.js'
+import { proposeByReaders } from './propose-several.js'
 
 interface ProposeOptions extends ChangeOptions, WaitOptions {
   readonly allow?: readonly string[]

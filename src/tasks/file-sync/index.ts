@@ -55,6 +55,7 @@ export {
   planRewrite,
   planRewriteOfPaths,
   readFalseAlarms,
+  type Rewrite,
   type RewritePlan,
 } from './plan/plan-rewrite.js'
 export { lostLines, splitLayout } from './layouts/split-layout.js'
@@ -64,7 +65,7 @@ export { temporaryLines } from './compare/temporary-settings.js'
 export { hasOwnFiles, conversionsOf } from './read/converted-flags.js'
 export { leftOutText, idleText } from './propose/idle-text.js'
 export type { PreparedChange } from './propose/prepare-changes.js'
-export { quotaNext, quotaUsedUp, type Quota } from './propose/quota.js'
+export { quotaNext, quotaUsedUp, readQuota, type Quota } from './propose/quota.js'
 export { prepareImport, type PreparedImport } from './propose/prepare-import.js'
 export {
   sendImport,
@@ -75,8 +76,10 @@ export {
 export type { ImportTask, ImportReporter, ImportTerms } from './propose/task.js'
 export { sealTargetsOf } from './secrets/seal-targets.js'
 export { retryingConflicts } from './propose/conflicts.js'
+export { findActiveAlready, findOpenAlready } from './plan/earlier-rewrites.js'
 export {
   afterRewrites,
+  countProposable,
   placesToRewrite,
   withoutNeedless,
   refuseHeldBack,

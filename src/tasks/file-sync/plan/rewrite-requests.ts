@@ -45,6 +45,18 @@ export function afterRewrites(hiding: ChangeRequest, rewrites: readonly Hex16[])
   return { ...hiding, dependsOn: [...hiding.dependsOn, ...rewrites].slice(-limits.dependsOnMax) }
 }
 
+export const titleOfRewrites = (request: ChangeRequest): string => titleOf(request) ?? usualTitle
+
+/** Returns how many rewrites come before one that would wait for more changes than it can name, or Infinity. */
+export function countProposable({ rewrites }: RewritePlan): number {
+  let taking = 0
+  for (const [at, { takesNames, losesNames }] of rewrites.entries()) {
+    if (losesNames && taking > limits.dependsOnMax) return at
+    if (takesNames) taking += 1
+  }
+  return Infinity
+}
+
 /** Returns the request for a rewrite, which follows the `earlier` ones. `count` is the number of changes in the series. */
 export function requestOfRewrite(
   { entries, rewrites }: RewritePlan,
@@ -62,7 +74,7 @@ export function requestOfRewrite(
     ...request,
     ops,
     asserts: [...request.asserts, ...missing.map(({ path }) => ({ path, modRevision: 0 }))],
-    title: `${titleOf(request) ?? usualTitle}${count === 1 ? '' : partMark(earlier.length + 1, count)}`,
+    title: `${titleOfRewrites(request)}${count === 1 ? '' : partMark(earlier.length + 1, count)}`,
     notSecret: [...(request.notSecret ?? []), ...notSecret.map((path) => ({ path }))],
     dependsOn: [...request.dependsOn, ...awaited],
   }
