@@ -81,3 +81,4 @@ export {
   type BackupReport,
 } from './api/maintenance.js'
 export { digestOfMembers } from './members-digest.js'
+export { dictionaryOfPiece, differenceBytesMax, receiptPieceBytes } from './receipt-pieces.js'

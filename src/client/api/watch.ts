@@ -26,7 +26,7 @@ import { isClockSkew } from './read-token.js'
 import { Skipping, type SkippingOptions } from './skipping.js'
 import type { Snapshot, WatchEvent } from './types.js'
 import { ProvenCursor, type Cursor } from './proven-cursor.js'
-import { inflateReceipt } from './inflate.js'
+import { ReceiptInflater } from './inflate.js'
 
 const method = configMethods.watch
 
@@ -254,7 +254,7 @@ async function* messages(
     prefix: plan.prefix,
     ...definedFields(from),
     ...(plan.skips !== undefined && { skipRestricted: true }),
-    ...(plan.proofs !== null && { receipts: plan.proofs.level, deflate: true }),
+    ...(plan.proofs !== null && { receipts: plan.proofs.level, deflate: true, differences: true }),
     ...(plan.proofs?.requiresLineage === true && { lineage: true }),
     ...(plan.consumer !== undefined && { consumer: plan.consumer }),
     ...definedFields(plan, ['readMode', 'mode', 'within']),
@@ -270,10 +270,11 @@ async function* messages(
   signal.addEventListener('abort', cancel, { once: true })
   // The caller may have given up while the address was chosen.
   if (signal.aborted) cancel()
+  const inflater = new ReceiptInflater()
   try {
     for await (const bytes of withSilence(call, plan.silenceMs)) {
       if (signal.aborted) return
-      const message = inflateReceipt(method.response.decode(bytes))
+      const message = inflater.inflate(method.response.decode(bytes))
       if (message.kind === 'progress') {
         const { membersDigest, caughtUp, ...progress } = message
         plan.onMembers?.(membersDigest)

@@ -54,6 +54,7 @@ export async function edgeSource(
     ...(watchers === 'replicas' && {
       receipts: 'certified',
       deflate: true,
+      differences: true,
       reader: { unit: `unit-${numberMark}` },
     }),
   })

@@ -1,5 +1,6 @@
 // @slow
 /** A client that takes only what is proven, on nodes that lie. */
+import { deflateRawSync } from 'node:zlib'
 import t, { type Test } from 'tap'
 import {
   connect,
@@ -8,9 +9,8 @@ import {
   type TrustOptions,
   type WatchEvent,
 } from '../../../src/client/api/index.js'
-import { inflateReceipt } from '../../../src/client/api/inflate.js'
 import { manyWatches } from '../../../src/server/api/grpc/watches.js'
-import { configMethods } from '../../../src/wire/index.js'
+import { configMethods, type WatchResponse } from '../../../src/wire/index.js'
 import { restoreId } from '../../../src/core/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { ConfigReads, Consistency, WatchBatch } from '../../../src/server/node/ports/index.js'
@@ -79,6 +79,16 @@ async function next(
     if (result.value.kind === 'resuming') left.push(result.value.error.code)
     if (result.value.kind === 'batch') return { ...result.value, left }
   }
+}
+
+/** Returns a function that lists the batches which the nodes have encoded since, with a receipt in any form. */
+function spyOnProofs(t: Test): () => readonly Extract<WatchResponse, { kind: 'batch' }>[] {
+  const { response } = configMethods.watch
+  const encoded = t.capture(response, 'encode', response.encode.bind(response))
+  return () =>
+    encoded()
+      .flatMap(({ args: [message] }) => (message.kind === 'batch' ? [message] : []))
+      .filter((batch) => batch.receipt ?? batch.deflatedReceipt ?? batch.receiptDifference)
 }
 
 /** What stands there by the next activation, or by the list that takes its place after a restore. */
@@ -229,18 +239,66 @@ await t.test('many watches get one compressed receipt, which proves the same', a
   t.equal(new Set(sent).size, 1, 'it is compressed once')
   t.ok((sent[0]?.length ?? Infinity) < receiptBytes / 2)
   for (const watch of watches) await watch.return?.()
+})
 
-  const batch = {
-    kind: 'batch',
-    revision: 1,
-    at: 1,
-    changeId: '',
-    written: [],
-    more: false,
-  } as const
-  t.throws(() => inflateReceipt({ ...batch, deflatedReceipt: Uint8Array.of(255) }), {
-    code: 'UNPROVEN',
-  })
+await t.test('watches that had the same receipt get one difference to the next', async (t) => {
+  const on = await setup(t)
+  const client = on.trusting(undefined, { addresses: on.addresses.slice(0, 1) })
+  const afterRevision = on.write('/prod/a', 1)
+  const watches = [1, 2, 3].map(() => client.watch({ prefix: '/prod/', afterRevision }))
+  on.write('/prod/a', 2)
+  for (const watch of watches) await next(watch)
+  const sent = spyOnProofs(t)
+  on.write('/prod/a', 3)
+  let receiptBytes = 0
+  for (const watch of watches) {
+    const batch = await next(watch)
+    receiptBytes = batch.receipt?.length ?? 0
+    t.same(valuesOf(batch), [['/prod/a', 3]])
+    t.match(batch, { receipt: Uint8Array, receiptDifference: undefined })
+  }
+  const differences = [...new Set(sent().map(({ receiptDifference }) => receiptDifference))]
+  t.match(differences, { length: 1, 0: Array }, 'it is made once')
+  t.ok(Buffer.concat(differences[0] ?? []).length < receiptBytes / 5)
+})
+
+await t.test('receipts come whole if either side knows no differences', async (t) => {
+  const on = await setup(t)
+  const { request } = configMethods.watch
+  const encode = request.encode.bind(request)
+  t.capture(request, 'encode', (fields) => encode({ ...fields, differences: false }))
+  const sent = spyOnProofs(t)
+  const watch = on.trusting().watch({ prefix: '/prod/', afterRevision: on.write('/prod/a', 1) })
+  for (const value of [2, 3]) {
+    on.write('/prod/a', value)
+    t.same(valuesOf(await next(watch)), [['/prod/a', value]])
+  }
+  t.match(sent(), [{ receipt: Uint8Array }, { receipt: Uint8Array }])
+})
+
+await t.test('a tampered difference leads to another node, which begins whole', async (t) => {
+  const cases: Readonly<Record<string, (pieces: readonly Uint8Array[]) => Uint8Array[]>> = {
+    damaged: (pieces) => pieces.map((piece) => piece.subarray(0, -9)),
+    'well formed, with other bytes': (pieces) => [...pieces, deflateRawSync('{}')],
+  }
+  for (const [name, tamper] of Object.entries(cases)) {
+    await t.test(name, async (t) => {
+      const on = await setup(t)
+      const watch = on.trusting().watch({ prefix: '/prod/', afterRevision: on.write('/prod/a', 1) })
+      on.write('/prod/a', 2)
+      await next(watch)
+      const { response } = configMethods.watch
+      const decode = response.decode.bind(response)
+      t.capture(response, 'decode', (bytes): WatchResponse => {
+        const message = decode(bytes)
+        if (message.kind !== 'batch' || message.receiptDifference === undefined) return message
+        return { ...message, receiptDifference: tamper(message.receiptDifference) }
+      })
+      on.write('/prod/a', 3)
+      const batch = await next(watch)
+      t.same([batch.left, valuesOf(batch)], [['UNPROVEN'], [['/prod/a', 3]]])
+    })
+  }
 })
 
 await t.test('a watch leaves a node that lies, and misses nothing', async (t) => {

@@ -50,6 +50,8 @@ export const defaultLimits = {
   watchProgressMs: 3_000,
   /** The size of the receipt cache for watches. */
   watchReceiptsBytesMax: 16 * 1024 * 1024,
+  /** The receipts that watches were last sent, from which their next differences are made. */
+  watchDifferencesBytesMax: 16 * 1024 * 1024,
   /** The longest pause between attempts to get a receipt that is not available yet. */
   watchReceiptRetryMs: 250,
   /** Bytes of entries in one page, so that a response fits gRPC's default limit of 4 MiB. */

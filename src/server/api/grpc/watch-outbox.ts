@@ -205,29 +205,32 @@ export class WatchOutbox {
   }
 }
 
-/**
- * Encoded batches, keyed by the `written` array that all watches of a prefix share. A receipt is about 40 kB, and
- * thousands of queues may hold the same one.
- */
-const shared = new WeakMap<Batch['written'], { readonly of: Batch; readonly bytes: Buffer }[]>()
-/** Watches need a batch with and without its receipt at the same time, and that in several forms. */
-const formsMax = 4
+interface Frame extends Pick<Batch, 'revision' | 'more'> {
+  readonly bytes: Buffer
+}
 
-const proofOf = ({ receipt, deflatedReceipt }: Batch): Uint8Array | undefined =>
-  receipt ?? deflatedReceipt
+/**
+ * Encoded batches, keyed by the `written` array that all watches of a prefix share, and then by the form of the receipt.
+ * Thousands of queues may hold the same one. An edge keeps `written` for good, so a frame must go with its receipt.
+ */
+const frames = new WeakMap<Batch['written'], WeakMap<object, readonly Frame[]>>()
+/** The stages of a rollout may deliver the same writes at several revisions. */
+const framesMax = 4
+
+const proofOf = (batch: Batch): object | undefined =>
+  batch.receipt ?? batch.deflatedReceipt ?? batch.receiptDifference
 
 function encoded(response: WatchResponse): Buffer {
   if (response.kind !== 'batch') return encode(response)
-  const forms = shared.get(response.written) ?? []
-  const known = forms.find(
-    ({ of }) =>
-      of.revision === response.revision &&
-      of.more === response.more &&
-      proofOf(of) === proofOf(response),
-  )
+  const { written, revision, more } = response
+  const proof = proofOf(response) ?? written
+  const byProof = frames.get(written) ?? new WeakMap<object, readonly Frame[]>()
+  const alike = byProof.get(proof) ?? []
+  const known = alike.find((frame) => frame.revision === revision && frame.more === more)
   if (known !== undefined) return known.bytes
   const bytes = encode(response)
-  shared.set(response.written, [{ of: response, bytes }, ...forms].slice(0, formsMax))
+  byProof.set(proof, [{ revision, more, bytes }, ...alike].slice(0, framesMax))
+  frames.set(written, byProof)
   return bytes
 }
 

@@ -10,6 +10,7 @@ import type { ReaderPort } from '../access/index.js'
 import { failStream, type Logger } from './handlers.js'
 import type { ApiLimits } from './limits.js'
 import { proveBatch, withDeflatedReceipt } from './prove-batch.js'
+import { ReceiptDifferences } from './receipt-differences.js'
 import {
   WatchOutbox,
   WatchReceipts,
@@ -28,6 +29,7 @@ export interface StreamRequest extends WatchRequest {
   readonly skipRestricted?: boolean
   readonly recheck?: boolean
   readonly deflate?: boolean
+  readonly differences?: boolean
 }
 
 export interface WatchObserver {
@@ -55,6 +57,7 @@ export class Watches {
   readonly #budget: QueueBudget
   /** Receipts are cached per reader's port, so that one reader never gets a receipt that only another may see. */
   readonly #receipts = new WeakMap<ReaderPort, WatchReceipts>()
+  readonly #differences: ReceiptDifferences
   readonly #timer: NodeJS.Timeout
   readonly #members: WatchMembers | undefined
   /** It is computed once for all watches of a tick. */
@@ -76,6 +79,7 @@ export class Watches {
     this.#logger = options.logger
     this.#cut = options.cut
     this.#budget = { bytes: 0, bytesMax: options.limits.watchQueuesBytesMax }
+    this.#differences = new ReceiptDifferences(options.limits.watchDifferencesBytesMax)
     this.#timer = setInterval(() => {
       void this.#tick()
     }, options.limits.watchProgressMs).unref()
@@ -101,6 +105,7 @@ export class Watches {
   ): void {
     if (!this.#isReady()) throw notReady()
     this.#membersDigest = undefined
+    const nextDifference = request.differences === true ? this.#differences.forStream() : undefined
     const stream: WatchStream = new WatchStream(call, {
       node,
       request: { ...request, isProven: receipts !== null },
@@ -119,6 +124,9 @@ export class Watches {
           const proven = await proveBatch(batch, receiptOf, request.skipRestricted === true)
           if (proven === null) return null
           observer.sent(proven)
+          const { receipt, ...rest } = proven
+          const difference = receipt && nextDifference?.(receipt)
+          if (difference !== undefined) return { ...rest, receiptDifference: await difference }
           const isWorthIt = request.deflate === true && this.#open.size >= manyWatches
           return isWorthIt ? withDeflatedReceipt(proven) : proven
         }),
