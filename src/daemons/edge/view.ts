@@ -85,6 +85,8 @@ export class EdgeView {
   readonly #byPrefix = new Map<string, KeptBatch[]>()
   /** The same activations by change id. This is looked up for each watcher and activation. */
   readonly #byChange = new Map<string, KeptBatch[]>()
+  /** Each watcher asks for its filter at each activation. Every change of the view must empty this. */
+  readonly #filters = new Map<Id | null, ReadFilter>()
   /** The paths that the receipts of restored changes reveal. */
   #revealedPaths: ReadonlyMap<string, readonly Path[]> = new Map()
   readonly #foundingLevel: number = features.effects
@@ -124,6 +126,7 @@ export class EdgeView {
    * ones, and then only paths that those have not written are applied.
    */
   apply(stored: EdgeStoredBatch): KeptBatch {
+    this.#filters.clear()
     const { revision, at, changeId } = stored
     const ofChange = this.#byChange.get(changeId) ?? []
     const reaches = deliveryAfter(stored, ofChange.at(-1)?.reaches)
@@ -150,6 +153,7 @@ export class EdgeView {
    * restore's revision, because they may hold newer values that the restore has lost.
    */
   restore({ revision, at, entries, gone, told }: RestoredView): WatchBatch {
+    this.#filters.clear()
     const before = new Map(this.#entries)
     const place = { modRevision: revision, previousModRevision: 0 }
     const written: readonly WrittenPath[] = [
@@ -232,6 +236,12 @@ export class EdgeView {
 
   /** Returns what this person may read now. Null is an anonymous reader. */
   filterFor(person: Id | null): ReadFilter {
+    const filter = this.#filters.get(person) ?? this.#newFilter(person)
+    this.#filters.set(person, filter)
+    return filter
+  }
+
+  #newFilter(person: Id | null): ReadFilter {
     const entries = this.list('/sys/readers/', { limit: Number.MAX_SAFE_INTEGER }, 'tree')
     const rules = {
       readers: documentsIn('readers', entries),
@@ -324,10 +334,12 @@ export class EdgeView {
 
   /** Keeps the notice of a skipped change for watchers that catch up. It changes neither values nor the revision. */
   keepNotice(notice: WatchBatch): void {
+    this.#filters.clear()
     this.#keepByPrefix(notice)
   }
 
   dropNotice({ revision, changeId, written }: WatchBatch): void {
+    this.#filters.clear()
     const isOther = (one: KeptBatch): boolean =>
       !one.isSkipped || one.revision !== revision || one.changeId !== changeId
     for (const prefix of new Set(written.flatMap(({ path }) => [...prefixesOf(path)]))) {

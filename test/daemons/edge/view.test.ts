@@ -78,3 +78,21 @@ await t.test('a receipt from before a restore tells more than what stands', (t) 
   t.same(view.pathsOf('one'), ['/closed/a', '/b'], 'so who may not read all of them gets none')
   t.end()
 })
+
+await t.test('a filter is used again only while the view is the same', (t) => {
+  const view = new EdgeView([])
+  const changes: Readonly<Record<string, () => unknown>> = {
+    'an activation': () => view.apply(batch(2, { '/a': 1 })),
+    'a notice': () => view.keepNotice(batch(3, { '/a': 2 })),
+    'its end': () => view.dropNotice(batch(3, { '/a': 2 })),
+    'a restore': () => view.restore({ revision: 1e9, at: 0, entries: [], gone: [], told: [] }),
+  }
+  for (const [name, change] of Object.entries(changes)) {
+    const before = view.filterFor('alice')
+    t.equal(view.filterFor('alice'), before)
+    t.not(view.filterFor('bob'), before)
+    change()
+    t.not(view.filterFor('alice'), before, name)
+  }
+  t.end()
+})

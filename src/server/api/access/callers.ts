@@ -109,7 +109,8 @@ export class Callers {
     }
     const problem = identity.notCounted()
     if (problem === null) {
-      return { ...identity, person: claim.person, hasTrialKey: isTrialKeyAt(this.#present, claim) }
+      const { person, keyId } = claim
+      return { person, keyId, hasTrialKey: isTrialKeyAt(this.#present, claim), ...identity }
     }
     if (isRequired) throw refusedBecause(problem)
     return { ...identity, person: null }
@@ -230,6 +231,8 @@ export interface ReaderIdentity {
    * never gives less access than sending none.
    */
   readonly person: Id | null
+  /** The key that signed the token of `person`. */
+  readonly keyId?: string
   /** The groups of a reader who has logged in on the page. */
   readonly login?: LoginReaders
   /** Such a caller reads as its service, but is none of its replicas. */

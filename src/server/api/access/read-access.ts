@@ -56,6 +56,8 @@ import {
 export interface ReaderPort extends ConfigPort {
   /** Null for an anonymous reader. */
   readonly person: Id | null
+  /** The ports of one key have the same rights at every moment. Undefined for a reader without a key. */
+  readonly keyId: string | undefined
   /** Throws if this reader may not currently read all that the change's receipt shows. */
   admitReceipt(changeId: string, receipt: Uint8Array): void
   /** Makes the check of `admitReceipt` for what the receipts of these changes show, and returns its result. */
@@ -74,14 +76,22 @@ export interface ReaderPort extends ConfigPort {
 
 export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort {
   const permissions = () => permissionsOf(port.present, reader)
+  let admitted: { filter: ReadFilter; changeId: string; receipt: Uint8Array } | undefined
   const admitReceipt = (changeId: string, receipt: Uint8Array): void => {
-    permissions().admitChange(changeId, receipt)
+    const { filter, admitChange } = permissions()
+    // Thousands of watches ask the same, and the same filter means the same state.
+    const isKnown =
+      admitted?.filter === filter && admitted.changeId === changeId && admitted.receipt === receipt
+    if (isKnown) return
+    admitChange(changeId, receipt)
+    admitted = { filter, changeId, receipt }
   }
-  const whyWatchEnds: ReaderPort['whyWatchEnds'] = (request) => {
+  const whyWatchEnds = (
+    request: WatchRequest,
+    { filter, denied, problem }: ReadPermissions,
+  ): CountersignError | null => {
     // If the watch continued anonymously, the restricted paths would appear to have stopped changing.
-    const problem = reader.person === null ? null : reader.notCounted()
-    if (problem !== null) return refusedBecause(problem)
-    const { filter, denied } = permissions()
+    if (reader.person !== null && problem !== null) return refusedBecause(problem)
     if (filter.seesAllPaths || (filter.isOutsider && request.everyStage === true)) return null
     // A restriction of the whole prefix gives the error that a new watch would get.
     const hidden = prefixesIn(request).find((prefix) => !filter.mayWatch(prefix))
@@ -89,7 +99,8 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
   }
   return {
     person: reader.person,
-    whyWatchEnds,
+    keyId: reader.keyId,
+    whyWatchEnds: (request) => whyWatchEnds(request, permissions()),
     present: port.present,
     versions: port.versions && versionsFor(port.versions, permissions),
     get audit() {
@@ -104,12 +115,13 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
       const { filter, admitPrefix } = permissions()
       if (!hasMissedPrivacy(filter, request)) prefixesIn(request).forEach(admitPrefix)
       return port.watch(request, (batch) => {
-        const error = whyWatchEnds(request)
+        const now = permissions()
+        const error = whyWatchEnds(request, now)
         if (error !== null) {
           ended(error)
           return
         }
-        const visible = visiblePartOf(batch, permissions().filter, request)
+        const visible = visiblePartOf(batch, now.filter, request)
         if (visible !== undefined) next(visible)
       })
     },
@@ -505,6 +517,8 @@ function fullPage<Item, Cursor>(
 /** A reader's filter under the current documents, and the refusals that follow from it. */
 interface ReadPermissions {
   readonly person: Id | null
+  /** Why a signer reads anonymously. */
+  readonly problem: NotCounted | null
   readonly filter: ReadFilter
   readonly denied: (what: string, details: Readonly<Record<string, string>>) => CountersignError
   /** Throws TOKEN_NEEDED or NOT_A_READER for a restricted path, whether or not the path exists. */
@@ -526,6 +540,7 @@ function permissionsOf(
     filter.isOutsider ? clusterIsPrivate(problem) : accessDenied(what, { person, problem }, details)
   return {
     person,
+    problem,
     filter,
     denied,
     admit(paths) {

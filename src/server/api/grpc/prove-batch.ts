@@ -2,6 +2,7 @@
 import { promisify } from 'node:util'
 import { deflateRaw } from 'node:zlib'
 import { CountersignError } from '../../../base/errors.js'
+import { extended } from '../../../base/extended.js'
 import { isReceiptRestricted } from '../../../base/refusals/read-texts.js'
 import { shortId } from '../../../base/short-id.js'
 import { unproven, type Prove } from './watch-outbox.js'
@@ -20,7 +21,7 @@ export async function proveBatch(
       throw unproven(changeId, new CountersignError('NOT_A_READER', message))
     }
     const receipt = await receiptOf()
-    return receipt && { ...batch, receipt }
+    return receipt && extended(batch, { receipt })
   } catch (thrown) {
     const isNeeded = !maySkip || written.some(({ path }) => path.startsWith('/sys/'))
     if (isNeeded || !isReceiptRestricted(CountersignError.from(thrown))) throw thrown
@@ -41,7 +42,7 @@ export async function withDeflatedReceipt({ receipt, ...batch }: Batch): Promise
   if (receipt === undefined) return batch
   const made = deflated.get(receipt) ?? deflate(receipt)
   deflated.set(receipt, made)
-  return { ...batch, deflatedReceipt: await made }
+  return extended(batch, { deflatedReceipt: await made })
 }
 
 /** The copy frees the rest of zlib's buffer. */

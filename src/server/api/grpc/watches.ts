@@ -3,6 +3,7 @@ import type { ServerWritableStream } from '@grpc/grpc-js'
 import { epochStartIndex } from '../../../core/approval/index.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import { CountersignError } from '../../../base/errors.js'
+import { extended } from '../../../base/extended.js'
 import { timeSlices } from '../../../base/time-slices.js'
 import type { WatchBatch, WatchRequest, WatchSubscription } from '../../node/ports/index.js'
 import { digestOfMembers } from '../../../wire/index.js'
@@ -55,8 +56,11 @@ export class Watches {
   readonly #cut: (peer: string) => void
   readonly #open = new Set<WatchStream>()
   readonly #budget: QueueBudget
-  /** Receipts are cached per reader's port, so that one reader never gets a receipt that only another may see. */
-  readonly #receipts = new WeakMap<ReaderPort, WatchReceipts>()
+  /**
+   * Receipts are cached per reader, so that one never gets a receipt that only another may see. Each call with a token
+   * has a port of its own, so the replicas of a service are found by the key that they share.
+   */
+  readonly #readers = new Map<string | ReaderPort, { receipts: WatchReceipts; watches: number }>()
   readonly #differences: ReceiptDifferences
   readonly #timer: NodeJS.Timeout
   readonly #members: WatchMembers | undefined
@@ -105,7 +109,11 @@ export class Watches {
   ): void {
     if (!this.#isReady()) throw notReady()
     this.#membersDigest = undefined
-    const nextDifference = request.differences === true ? this.#differences.forStream() : undefined
+    const reader = node.keyId ?? node
+    const shared = this.#readers.get(reader) ?? {
+      receipts: new WatchReceipts(node, this.#limits),
+      watches: 0,
+    }
     const stream: WatchStream = new WatchStream(call, {
       node,
       request: { ...request, isProven: receipts !== null },
@@ -115,24 +123,12 @@ export class Watches {
       membersDigest: () =>
         this.#members && (this.#membersDigest ??= digestOfMembers(this.#members())),
       whyWaiting: receipts?.level === 'witnessed' ? 'UNWITNESSED' : 'NOT_CERTIFIED',
-      prove:
-        receipts &&
-        (async (batch) => {
-          const { level, lineage, observer } = receipts
-          const receiptOf = () =>
-            this.#receiptsOf(node).of(batch, level, () => !stream.isOver, lineage)
-          const proven = await proveBatch(batch, receiptOf, request.skipRestricted === true)
-          if (proven === null) return null
-          observer.sent(proven)
-          const { receipt, ...rest } = proven
-          const difference = receipt && nextDifference?.(receipt)
-          if (difference !== undefined) return { ...rest, receiptDifference: await difference }
-          const isWorthIt = request.deflate === true && this.#open.size >= manyWatches
-          return isWorthIt ? withDeflatedReceipt(proven) : proven
-        }),
+      prove: receipts && this.#proverOf(shared.receipts, request, receipts, () => !stream.isOver),
       closed: (why) => {
         receipts?.observer.ended(stream.failure)
         this.#open.delete(stream)
+        shared.watches -= 1
+        if (shared.watches === 0) this.#readers.delete(reader)
         if (why === 'stalled') {
           this.#logger.info({ peer: call.getPeer() }, 'disconnected a watcher that stopped reading')
         }
@@ -140,15 +136,28 @@ export class Watches {
       cut: this.#cut,
     })
     this.#open.add(stream)
+    this.#readers.set(reader, shared)
+    shared.watches += 1
     stream.start()
   }
 
-  #receiptsOf(node: ReaderPort): WatchReceipts {
-    let receipts = this.#receipts.get(node)
-    if (receipts === undefined) {
-      this.#receipts.set(node, (receipts = new WatchReceipts(node, this.#limits)))
+  #proverOf(
+    source: WatchReceipts,
+    request: StreamRequest,
+    { level, lineage, observer }: Receipts,
+    isWanted: () => boolean,
+  ): Prove {
+    const nextDifference = request.differences === true ? this.#differences.forStream() : undefined
+    return async (batch) => {
+      const receiptOf = () => source.of(batch, level, isWanted, lineage)
+      const proven = await proveBatch(batch, receiptOf, request.skipRestricted === true)
+      if (proven === null) return null
+      observer.sent(proven)
+      const difference = proven.receipt && nextDifference?.(proven.receipt)
+      if (difference !== undefined) return extended(batch, { receiptDifference: await difference })
+      const isWorthIt = request.deflate === true && this.#open.size >= manyWatches
+      return isWorthIt ? withDeflatedReceipt(proven) : proven
     }
-    return receipts
   }
 
   stop(): void {

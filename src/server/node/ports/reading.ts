@@ -114,7 +114,10 @@ export type EntryReads = Pick<ConfigReads, 'get' | 'paths' | 'touched' | 'histor
  */
 export type ServedReceiptLevel = 'promised' | 'certified' | 'witnessed'
 
-/** Synchronous reads of the local state, which may be stale. Used for access control. */
+/**
+ * Synchronous reads of the local state, which may be stale. Used for access control. `filterFor` may return the same
+ * object again only while the state is unchanged, because its answers are kept.
+ */
 export interface PresentState extends Pick<ConfigReads, 'get' | 'list' | 'filterFor'> {
   clusterId(): string
   revision(): number

@@ -4,7 +4,11 @@ import fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../../../src/base/errors.js'
 import type { Steps } from '../../../../src/base/steps.js'
-import { connect, type CountersignClient } from '../../../../src/client/api/index.js'
+import {
+  connect,
+  type CountersignClient,
+  type WatchEvent,
+} from '../../../../src/client/api/index.js'
 import { inflateSet } from '../../../../src/client/api/inflate.js'
 import type { AnswerVersions } from '../../../../src/server/node/ports/index.js'
 import type { Machine, Viewer } from '../../../../src/domain/queries/index.js'
@@ -138,6 +142,20 @@ function listed(client: CountersignClient, reader?: Viewer): Promise<string> {
   )
 }
 
+/** Returns the value of the first change after that revision, or the error's code. The watch stays open. */
+async function watched(client: CountersignClient, afterRevision: number): Promise<unknown> {
+  const watch = client.watch({ prefix: '/prod/app/', afterRevision })
+  try {
+    for (;;) {
+      const event = (await watch.next()).value as WatchEvent
+      const content = event.kind === 'batch' ? event.written[0]?.content : undefined
+      if (content !== undefined) return 'value' in content && content.value
+    }
+  } catch (thrown) {
+    return CountersignError.from(thrown).code
+  }
+}
+
 await t.test('each caller gets what its rights allow at that moment', async (t) => {
   const { cluster, node, restrict, prepared, afresh } = await startNode(t)
   const clients = [prepared, prepared, afresh].map((as) => [as('alice'), as('agent'), as()])
@@ -202,6 +220,44 @@ await t.test('a set is withheld from a key that is revoked while it waits', asyn
   const waiting = receiptSet({}, alice, wanted)
   isRevoked = true
   t.same(await waiting, {})
+})
+
+await t.test('the watches of one key share their receipts, and other keys do not', async (t) => {
+  const { cluster, node, restrict, afresh } = await startNode(t)
+  await restrict('/prod/app/**')
+  const before = node.present.revision()
+  await cluster.govern({ '/prod/app/a': 1 })
+  const receipt = node.receipt.bind(node)
+  let made = 0
+  node.receipt = async (...given) => {
+    const bytes = await receipt(...given)
+    made += 1
+    return bytes
+  }
+  t.equal(await watched(afresh('alice'), before), 1)
+  t.equal(await watched(afresh('alice'), before), 1)
+  t.equal(made, 1)
+  t.equal(await watched(afresh('bob'), before), 1)
+  t.equal(made, 2)
+  t.equal(await watched(afresh('agent'), before), 'NOT_A_READER')
+})
+
+await t.test('an edge checks a receipt again that it gave out before a restriction', async (t) => {
+  const harness = new ReceiptHarness({}, 8)
+  harness.tick(minute)
+  const above = await upstream(t, harness)
+  const before = above.write('/prod/first', 1)
+  harness.activated({ '/prod/app/a': 1, '/prod/other': 1 })
+  const revision = above.write('/prod/last', 1)
+  const { edge } = await edgeBelow(t, harness, { join: [above.address], directory: t.testdir() })
+  await until(() => edge.status().ready && edge.status().revision === revision)
+  const client = verifying(t, edge.grpcAddress ?? '', harness.genesis)
+  t.equal(await watched(client, before), 1)
+  const readers = { paths: ['/prod/other'], people: ['alice', 'bob', 'carol'], groups: [] }
+  harness.activated({ '/sys/readers/app': readers }, { kind: 'policy' })
+  above.cluster.deliver()
+  await until(() => edge.status().revision > revision)
+  t.equal(await watched(client, before), 'UNPROVEN')
 })
 
 await t.test('a node and its edge follow the stages, the rollback and a restriction', async (t) => {
