@@ -3,6 +3,7 @@ import { genesisDocuments } from '../../core/approval/genesis.js'
 import { isRestoreName, restoreNameForm } from '../../core/approval/recovery.js'
 import type { Op, Path, ProposeBody } from '../../core/approval/types.js'
 import { decodeTrustPolicy } from '../../core/audit/checkpoint/trust-policy.js'
+import { caches } from '../../base/caches.js'
 import { CountersignError } from '../../base/errors.js'
 import type { EntryView } from '../../domain/queries/views.js'
 import type { WrittenPath } from '../../core/state-machine/events.js'
@@ -65,6 +66,24 @@ export interface ProvenBatch extends Pick<
 
 const genesisRevision = 1
 
+type Decoded = ReturnType<typeof decodeReceiptFile>
+
+const lastOpened = caches.recent<Uint8Array, Decoded>(1)
+/** An idle reader keeps the last receipt, so it must be of a usual size. */
+const keptBytes = 128 * 1024
+
+/** For a caller that reads more of a receipt that was just verified. Decoding takes a third of that time. */
+export function decodeVerified(bytes: Uint8Array): Decoded {
+  return lastOpened.get(bytes) ?? decodeReceiptFile(bytes)
+}
+
+/** What is to be verified never comes from the cache. */
+function decodeToVerify(bytes: Uint8Array): Decoded {
+  const decoded = decodeReceiptFile(bytes)
+  if (bytes.length <= keptBytes) lastOpened.set(bytes, decoded)
+  return decoded
+}
+
 export class Proofs {
   readonly level: ProvenLevel
   readonly #trust: Trust
@@ -112,7 +131,7 @@ export class Proofs {
   /** Takes a file, or a receipt of a set. Throws UNPROVEN. */
   open(receipt: Uint8Array | JsonObject): ProvenWrites {
     const decoded =
-      receipt instanceof Uint8Array ? decodeReceiptFile(receipt) : decodeUnpacked(receipt)
+      receipt instanceof Uint8Array ? decodeToVerify(receipt) : decodeUnpacked(receipt)
     if (decoded.kind === 'refused') throw unproven(`the receipt: ${decoded.why}`)
     if (decoded.value.kind === 'promise')
       throw unproven('the receipt is only promised, not certified')

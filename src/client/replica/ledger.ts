@@ -6,18 +6,13 @@ import {
   type ProposeBody,
   type Reader,
 } from '../../core/approval/index.js'
-import {
-  decodeReceiptFile,
-  deliveryIn,
-  PastState,
-  type Receipt,
-} from '../../core/audit/receipt/index.js'
+import { deliveryIn, PastState, type Receipt } from '../../core/audit/receipt/index.js'
 import type { Activation } from '../../core/state-machine/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { valueOf, type CountersignClient, type TrustOptions } from '../api/index.js'
 import { openProofs } from '../api/open-proofs.js'
-import type { Proofs, ProvenWrites } from '../api/proofs.js'
+import { decodeVerified, type Proofs, type ProvenWrites } from '../api/proofs.js'
 import type { PastWrite } from './decision/questions.js'
 import { heldChangesMax, lookUpMsMax } from './limits.js'
 
@@ -90,7 +85,7 @@ export const termsOfBatch = (batch: Marks & { readonly receipt?: Uint8Array }): 
   termsOf(batch, batch.receipt && receiptIn(batch.receipt))
 
 function receiptIn(file: Uint8Array): Receipt | undefined {
-  const decoded = decodeReceiptFile(file)
+  const decoded = decodeVerified(file)
   return decoded.kind === 'ok' && decoded.value.kind === 'receipt'
     ? decoded.value.receipt
     : undefined

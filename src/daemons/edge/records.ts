@@ -1,12 +1,12 @@
 import { type Path, type ProposeBody } from '../../core/approval/index.js'
 import type { TreeChange, TreeStep } from '../../core/audit/index.js'
 import {
-  decodeReceiptFile,
   type Receipt,
   type RestoredEntry,
   type RestoredStateProof,
 } from '../../core/audit/receipt/index.js'
 import { invariant } from '../../base/invariant.js'
+import { decodeVerified } from '../../client/api/follow/index.js'
 import { fromBase64, toBase64 } from '../../core/signing/index.js'
 import type { EntryView } from '../../domain/queries/index.js'
 import type { EdgeRecord, EdgeStore } from '../../server/storage/index.js'
@@ -155,7 +155,7 @@ function digits(revision: number): string {
 
 /** Decodes a receipt that was verified when it arrived. */
 export function receiptIn(bytes: Uint8Array): Receipt | RestoredStateProof {
-  const decoded = decodeReceiptFile(bytes)
+  const decoded = decodeVerified(bytes)
   invariant(
     decoded.kind === 'ok' && decoded.value.kind !== 'promise',
     'A verified receipt cannot be decoded.',

@@ -10,5 +10,6 @@ export {
 export { learnNodes } from './learn-nodes.js'
 export type { SettledEvent } from './settle.js'
 export { Upstreams, type UpstreamOptions } from './upstreams.js'
+export { decodeVerified } from '../proofs.js'
 export { skipKey, skippedError, Skips, type Skip } from '../skips.js'
 export { tellUpstreams } from '../tell-upstreams.js'
