@@ -266,7 +266,9 @@ await t.test('receipts come whole if either side knows no differences', async (t
   const on = await setup(t)
   const { request } = configMethods.watch
   const encode = request.encode.bind(request)
-  t.capture(request, 'encode', (fields) => encode({ ...fields, differences: false }))
+  t.capture(request, 'encode', (fields: Parameters<typeof encode>[0]) =>
+    encode({ ...fields, differences: false }),
+  )
   const sent = spyOnProofs(t)
   const watch = on.trusting().watch({ prefix: '/prod/', afterRevision: on.write('/prod/a', 1) })
   for (const value of [2, 3]) {
@@ -289,7 +291,7 @@ await t.test('a tampered difference leads to another node, which begins whole', 
       await next(watch)
       const { response } = configMethods.watch
       const decode = response.decode.bind(response)
-      t.capture(response, 'decode', (bytes): WatchResponse => {
+      t.capture(response, 'decode', (bytes: Uint8Array): WatchResponse => {
         const message = decode(bytes)
         if (message.kind !== 'batch' || message.receiptDifference === undefined) return message
         return { ...message, receiptDifference: tamper(message.receiptDifference) }

@@ -229,11 +229,11 @@ await t.test('the watches of one key share their receipts, and other keys do not
   await cluster.govern({ '/prod/app/a': 1 })
   const receipt = node.receipt.bind(node)
   let made = 0
-  node.receipt = async (...given) => {
+  t.capture(node, 'receipt', async (...given: Parameters<typeof receipt>) => {
     const bytes = await receipt(...given)
     made += 1
     return bytes
-  }
+  })
   t.equal(await watched(afresh('alice'), before), 1)
   t.equal(await watched(afresh('alice'), before), 1)
   t.equal(made, 1)

@@ -120,16 +120,17 @@ await t.test('any series of receipts arrives unchanged, however little is kept',
 })
 
 await t.test('a receipt above the limit goes whole, and so does the next', async (t) => {
-  const [small, largest, larger] = [1, differenceBytesMax, differenceBytesMax + 1].map(
-    (length) => new Uint8Array(length),
-  ) as [Uint8Array, Uint8Array, Uint8Array]
+  const small = new Uint8Array(1)
+  const largest = new Uint8Array(differenceBytesMax)
+  const larger = new Uint8Array(differenceBytesMax + 1)
   t.equal(formsOf(await sizesOf([small, largest, small])), 'whole difference difference')
   t.equal(formsOf(await sizesOf([small, larger, small, small])), 'whole whole whole difference')
 })
 
 await t.test('streams share a difference only if they had the same receipt', async (t) => {
   const differences = new ReceiptDifferences(roomy)
-  const [secret, open] = [noise(KiB, 1), noise(KiB, 2)]
+  const secret = noise(KiB, 1)
+  const open = noise(KiB, 2)
   const receipt = joined(secret, open)
   const after = (previous: Uint8Array): ReturnType<NextDifference> => {
     const next = differences.forStream()
