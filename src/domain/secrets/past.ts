@@ -11,7 +11,7 @@ export type Past = () => Pick<
   'get' | 'paths' | 'history' | 'scanChanges' | 'pathsOf' | 'revisions'
 >
 
-export interface PastChange {
+export interface ChangeAtPaths {
   readonly changeId: Hex16
   readonly paths: readonly Path[]
 }
@@ -20,7 +20,7 @@ export interface PastChange {
 export function scanPast(
   now: Past,
   before: Revision | undefined,
-): { readonly changes: readonly PastChange[]; readonly next: Revision | null } {
+): { readonly changes: readonly ChangeAtPaths[]; readonly next: Revision | null } {
   const { found, next } = now().scanChanges({
     limit: Infinity,
     ...(before !== undefined && { before }),

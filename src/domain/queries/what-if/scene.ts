@@ -6,11 +6,9 @@ import {
   type Governed,
   type Hex32,
   type Ms,
-  type Path,
-  type PersonKey,
   type Revision,
 } from '../../../core/approval/index.js'
-import { caches } from '../../../base/caches.js'
+import { caches, type Cache } from '../../../base/caches.js'
 import { definedFields } from '../../../base/defined-fields.js'
 import { encodeCanonical, type Json } from '../../../core/signing/index.js'
 import {
@@ -27,8 +25,6 @@ import {
   revisionRowId,
   writeRowId,
   type ChangeRow,
-  type EntryRow,
-  type KeyRow,
 } from '../../../core/state-machine/state/records.js'
 import { stateFrom } from '../../../core/state-machine/state/restore.js'
 import type { State } from '../../../core/state-machine/state/state.js'
@@ -69,12 +65,7 @@ const result = { kind: 'accepted', index: 0 } as const
 export function buildScene(around: WhatIfCircumstances, snapshot: GovernanceSnapshot): Scene {
   const { change, writes, related } = around
   const { index = Number.MAX_SAFE_INTEGER, at = around.nowMs } = change.activation ?? {}
-  const state = stateOf(snapshot)
-  // The transaction is never committed.
-  if (state.journal.isOpen) state.journal.drop()
-  state.journal.begin()
-  state.setMeta({ logTime: at })
-  putSurroundings(state, around, snapshot)
+  const state = stateFor(around, snapshot)
   const constants = deriveConstants(snapshot.genesis, around.clusterId)
   const reader = new ChangeReader(state, constants)
   const context = {
@@ -88,6 +79,10 @@ export function buildScene(around: WhatIfCircumstances, snapshot: GovernanceSnap
     events: [],
     activated: 0,
   }
+  // The transaction is never committed.
+  if (state.journal.isOpen) state.journal.drop()
+  state.journal.begin()
+  state.setMeta({ logTime: at })
   for (const write of writes) {
     state.writes.put(writeRowId(write.path, write.modRevision), { ...write, createRevision: 0 })
   }
@@ -103,57 +98,74 @@ export function buildScene(around: WhatIfCircumstances, snapshot: GovernanceSnap
   return { context, row }
 }
 
-const documentRow = (path: Path, value: unknown): EntryRow =>
-  ({ path, content: { kind: 'value', value }, modRevision: 1 }) as EntryRow
+const lastStates = caches.memoize<GovernanceSnapshot, Cache<string, State>>(() => caches.recent(2))
 
-function keyRow({ standings }: GovernanceSnapshot, key: PersonKey, isCounted: boolean): KeyRow {
-  const { state = 'active', ...times } = standings.get(key.keyId) ?? {}
-  // A key from genesis has no times, because it counts from the start.
-  const counts = state === 'active' || isCounted
-  return { person: key.person, ...(counts && { registeredAt: 0, acknowledgedAt: 0 }), ...times }
-}
-
-/** A large company has thousands of documents, so all scenes of a snapshot share one state. */
-const stateOf = caches.memoize((snapshot: GovernanceSnapshot): State => {
-  const { governed, featureLevel } = snapshot
-  const keys = [...governed.keys()]
-  const documents = [
-    documentRow(featureLevelPath, featureLevel),
-    ...keys.map((key) => documentRow(`/sys/keys/${key.keyId}`, key)),
-    ...[...governed.people()].map((person) => documentRow(`/sys/people/${person.id}`, person)),
-    ...[...governed.groups()].map((group) => documentRow(`/sys/groups/${group.name}`, group)),
-    ...[...governed.policies()].map((one) =>
-      documentRow(`/sys/policies/${one.name}`, one.document),
-    ),
-  ]
-  const records: readonly (readonly [string, object])[] = [
-    ['meta/state', { appliedIndex: 0, logTime: 0, lastTickIndex: 0, refusals: 0, noise: 0 }],
-    ...documents.map((row) => [`entry/${row.path}`, row] as const),
-    ...keys.map((key) => [`key/${key.keyId}`, keyRow(snapshot, key, false)] as const),
-  ]
-  return stateFrom(records.map(([key, row]) => [key, encodeCanonical(row as Json)]))
-})
-
-function putSurroundings(
-  state: State,
+/** A large company has thousands of documents, so changes with the same surroundings share one state. */
+function stateFor(
   { change, entries, writes }: WhatIfCircumstances,
   snapshot: GovernanceSnapshot,
-): void {
+): State {
   const written = new Set(writes.map(({ path }) => path))
-  for (const { path, content, modRevision } of [
-    ...entries.filter((entry) => !written.has(entry.path)),
-    ...writes.filter((write) => write.content.kind !== 'deleted'),
-  ]) {
-    state.entries.put(path, { path, content, modRevision } as EntryRow)
-  }
+  const values = [
+    ...entries.filter(({ path }) => !written.has(path)),
+    ...writes.filter(({ content }) => content.kind !== 'deleted'),
+  ]
   // A key that was replaced since then did count.
-  for (const { keyId } of change.activation?.counted ?? []) {
-    const key = snapshot.governed.key(keyId)
-    if (key === undefined) continue
-    const row = documentRow(`/sys/keys/${keyId}`, { ...key, status: 'active' })
-    state.entries.put(row.path, row)
-    state.keys.put(keyId, keyRow(snapshot, key, true))
-  }
+  const revived = (change.activation?.counted ?? [])
+    .map(({ keyId }) => keyId)
+    .filter(
+      (keyId) =>
+        snapshot.governed.key(keyId)?.status !== 'active' ||
+        (snapshot.standings.get(keyId)?.state ?? 'active') !== 'active',
+    )
+  const name = [...values.map(({ path, modRevision }) => `${path}@${modRevision}`), ...revived]
+  return lastStates(snapshot).of(name.join(), () =>
+    stateFrom(
+      records(values, new Set(revived), snapshot).map(([key, row]) => [
+        key,
+        encodeCanonical(row as Json),
+      ]),
+    ),
+  )
+}
+
+function records(
+  values: readonly (EntryView | HistoryView)[],
+  revived: ReadonlySet<Hex32>,
+  { governed, standings, featureLevel }: GovernanceSnapshot,
+): readonly (readonly [string, object])[] {
+  const document = (path: string, value: unknown) => ({
+    path,
+    content: { kind: 'value', value },
+    modRevision: 1,
+  })
+  const keys = [...governed.keys()].map((key) =>
+    revived.has(key.keyId) ? { ...key, status: 'active' } : key,
+  )
+  const all = [
+    ...values,
+    document(featureLevelPath, featureLevel),
+    ...keys.map((key) => document(`/sys/keys/${key.keyId}`, key)),
+    ...[...governed.people()].map((person) => document(`/sys/people/${person.id}`, person)),
+    ...[...governed.groups()].map((group) => document(`/sys/groups/${group.name}`, group)),
+    ...[...governed.policies()].map((one) => document(`/sys/policies/${one.name}`, one.document)),
+  ]
+  return [
+    ['meta/state', { appliedIndex: 0, logTime: 0, lastTickIndex: 0, refusals: 0, noise: 0 }],
+    ...all.map(
+      ({ path, content, modRevision }) =>
+        [`entry/${path}`, { path, content, modRevision }] as const,
+    ),
+    ...keys.map(({ keyId, person }) => {
+      const { state = 'active', ...times } = standings.get(keyId) ?? {}
+      // A key from genesis has no times, because it counts from the start.
+      const counts = state === 'active' || revived.has(keyId)
+      return [
+        `key/${keyId}`,
+        { person, ...(counts && { registeredAt: 0, acknowledgedAt: 0 }), ...times },
+      ] as const
+    }),
+  ]
 }
 
 function plainRow(view: ChangeView): ChangeRow {
