@@ -27,6 +27,8 @@ export interface CallPlan {
   readonly isWrite: boolean
   /** If true, the node may wait for news before it answers, so its silence is no sign of a frozen leader. */
   readonly isLongPoll?: boolean
+  /** If true, the node searches the whole history, and a second attempt would begin again. */
+  readonly isSearch?: boolean
   readonly deadlineMs: number
   readonly signal: AbortSignal
   readonly traceparent: string
@@ -79,7 +81,7 @@ async function callAsReader<Request, Response>(
   // Each attempt gets only part of the deadline, unless the call is pinned to one node. A large proposal keeps
   // the leader busy for longer, and a second attempt would start that work again.
   let attemptMs =
-    isPinned(plan) || bytes.length > largeRequestBytes
+    isPinned(plan) || plan.isSearch === true || bytes.length > largeRequestBytes
       ? plan.deadlineMs
       : Math.min(Math.max(plan.deadlineMs / 3, 500), 5_000)
   if (plan.isLongPoll === true) attemptMs = longPollMs
@@ -87,6 +89,8 @@ async function callAsReader<Request, Response>(
   const failures = new FailureLog()
   /** Addresses that reject our read tokens because of clock skew, each with the error to report. */
   const clockSkew = new Map<string, CountersignError>()
+  /** Addresses that have let an attempt run out of time. */
+  const late = new Set<string>()
   let isOutcomeOpen = false
   const outOfTime = (): CountersignError =>
     failures.outOfTime({ isOutcomeOpen, deadlineMs: plan.deadlineMs })
@@ -146,7 +150,11 @@ async function callAsReader<Request, Response>(
       if (plan.target === 'leader') connections.warmOthers(search.addresses, address)
       search.failed(address)
       // One address may be a load balancer, so reconnect. It may also be a slow node, so allow more time.
-      if (search.isOneAddress && performance.now() - beganAtMs > attemptMs / 2) attemptMs *= 2
+      // The same goes for a leader that is late again, because its work may take longer than an attempt.
+      if (performance.now() - beganAtMs > attemptMs / 2) {
+        if (search.isOneAddress || late.has(address)) attemptMs *= 2
+        late.add(address)
+      }
       // Do not back off after the first failure: the next node holds the call until it knows a leader.
       if (isFirstFailure && !search.isOneAddress) continue
     } else if (retryLater.has(error.error.code)) {

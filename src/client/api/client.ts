@@ -112,7 +112,7 @@ export function openClient(options: ConnectOptions): OpenedClient {
   function call<Request, Response>(
     method: Method<Request, Response>,
     request: Request,
-    how: Pick<CallPlan, 'target' | 'isWrite' | 'isLongPoll'>,
+    how: Pick<CallPlan, 'target' | 'isWrite' | 'isLongPoll' | 'isSearch'>,
     callOptions: PreviewOptions = {},
     requestId = newRequestId(),
   ): Promise<Response> {
@@ -122,6 +122,7 @@ export function openClient(options: ConnectOptions): OpenedClient {
         target: how.target,
         isWrite: how.isWrite,
         isLongPoll: how.isLongPoll === true,
+        isSearch: how.isSearch === true,
         deadlineMs: callOptions.deadlineMs ?? deadlineMs,
         signal: signal === undefined ? closing.signal : AbortSignal.any([closing.signal, signal]),
         traceparent,
@@ -145,9 +146,10 @@ export function openClient(options: ConnectOptions): OpenedClient {
     method: Method<Request, Response>,
     request: Request,
     { address, ...readOptions }: ReadFrom,
+    how: Pick<CallPlan, 'isSearch'> = {},
   ): Promise<Response> {
     const target = address !== undefined ? { address } : request.local ? 'local' : 'leader'
-    return call(method, request, { target, isWrite: false }, readOptions)
+    return call(method, request, { ...how, target, isWrite: false }, readOptions)
   }
 
   function ask<Request, Response>(
@@ -290,13 +292,17 @@ export function openClient(options: ConnectOptions): OpenedClient {
     async listExposures(prefix, query = {}) {
       const { withKeyFolders = false, local = false } = query
       const request = { prefix, withKeyFolders, local }
-      const { revision, ...value } = await read(secretsMethods.listExposures, request, query)
+      const { revision, ...value } = await read(secretsMethods.listExposures, request, query, {
+        isSearch: true,
+      })
       return { value, revision }
     },
 
     async findCopies(changeId, query = {}) {
       const request = { changeId, before: query.before ?? 0, local: query.local ?? false }
-      const { revision, ...value } = await read(secretsMethods.findCopies, request, query)
+      const { revision, ...value } = await read(secretsMethods.findCopies, request, query, {
+        isSearch: true,
+      })
       return { value, revision }
     },
 

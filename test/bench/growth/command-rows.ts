@@ -31,7 +31,7 @@ function signing(name: string, options: string, rpc: string, ...approvers: strin
 
 async function withSettings(company: Company): Promise<void> {
   await company.edit(settingsFile, () => 'key_1: 0\n')
-  await company.run('pull', settingsFile, `--below=${folder}`)
+  await company.run('pull', settingsFile, `--below=${folder}`, `--use-cluster=${folder}`)
 }
 
 const withFile = (file: string, text: string): Partial<GrowthRow> => ({
@@ -101,10 +101,14 @@ export const commandRows: readonly GrowthRow[] = [
   signing('rollback', '', 'Changes.Rollback', 'bob', 'carol'),
   tried('redact', `ID --reason=Timed --set=${setting}=5`),
   tried('allow', `off --by=operators --set=${setting}=0`),
-  tried('freeze add', `${folder} --until=2099-01-01 --reason=Timed`),
+  tried('freeze add', `${folder} --until=2099-01-01T18:00Z --reason=Timed`),
   tried('services retire', 'svc1'),
   tried('import', `new.yaml --below=${folder}`, withFile('new.yaml', 'key_1: 7\nadded: 1\n')),
-  command('pull', `${settingsFile} --below=${folder}`, withFile(settingsFile, 'key_1: 0\n')),
+  command(
+    'pull',
+    `${settingsFile} --below=${folder} --use-cluster=${folder}`,
+    withFile(settingsFile, 'key_1: 0\n'),
+  ),
   command('drift', `${settingsFile} --below=${folder}`, { before: withSettings }),
   tried('person add', 'erin --group=team0', { before: withNewKey }),
   tried('person remove', 'person1'),
