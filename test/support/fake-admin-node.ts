@@ -359,7 +359,7 @@ export class FakeNode implements NodePort {
       touched: (since) => untouched.since(since),
       scanChanges: (filter) => {
         this.filters.push(filter)
-        return { found: placed(), next: null }
+        return { found: placed().map((one) => ({ ...one, paths: one.paths ?? null })), next: null }
       },
       firstWrites: () => ({ writes: [], count: 0 }),
       keysOf: () => [],

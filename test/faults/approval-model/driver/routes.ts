@@ -118,6 +118,7 @@ const routes: Readonly<Record<Method | 'notices', Route>> = {
   change: byChange((reads, id) => reads.change(id, 'mallory', 'all')),
   outline: byChange((reads, id) => reads.outline(id)),
   pathsOf: byChange((reads, id) => reads.pathsOf(id)),
+  revisions: byChange((reads, id) => reads.revisions(id)),
   isShortIdTaken: byChange((reads, id) => reads.isShortIdTaken(id)),
   milestones: byChange((reads, id) => reads.milestones(id)),
   firstWrites: byChange((reads, id) => reads.firstWrites(id)),
