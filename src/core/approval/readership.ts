@@ -13,7 +13,7 @@ import { pathOfName } from './layouts/names.js'
 import { limits } from './limits.js'
 import { isRestrictedBy, overlapsSome } from './read-rights.js'
 import { serviceScopeOf } from './service-scope.js'
-import type { Id, Path } from './types.js'
+import type { Glob, Id, Path } from './types.js'
 
 type Named = Pick<Readers, 'people' | 'groups' | 'members'>
 
@@ -65,6 +65,21 @@ export class Readership {
       return { key: JSON.stringify([sorted(lists.map(textOf)), byScope]), lists, byScope }
     })
   }
+}
+
+/** A path that none of these globs matches has the same readers under both. */
+export const globsThatDiffer = (one: Readership, other: Readership): readonly Glob[] =>
+  sorted([...globsOnlyIn(one, other), ...globsOnlyIn(other, one)])
+
+function globsOnlyIn(one: Readership, other: Readership): readonly Glob[] {
+  const grantsOf = ({ documents, scopes }: Readership): readonly (readonly [Glob, string])[] => [
+    ...documents.flatMap(({ paths, people, groups, members }) =>
+      paths.map((glob) => [glob, JSON.stringify([people, groups, members])] as const),
+    ),
+    ...scopes.map(([service, prefix]) => [`${prefix}**`, service] as const),
+  ]
+  const shared = new Set(grantsOf(other).map(String))
+  return grantsOf(one).flatMap((grant) => (shared.has(String(grant)) ? [] : grant[0]))
 }
 
 /** Reports whether each of the readers `some` is one of `all`, under any later edit of the groups. */

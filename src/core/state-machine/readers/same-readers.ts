@@ -9,7 +9,7 @@ import { globCovers, globsOverlap, isSystemPath, parsedGlobs } from '../../appro
 import { isOpen } from '../../approval/change-state.js'
 import { isLayoutPath, layoutPathOf } from '../../approval/layout-path.js'
 import { limits } from '../../approval/limits.js'
-import { pathsNamedBy, Readership } from '../../approval/readership.js'
+import { globsThatDiffer, pathsNamedBy, Readership } from '../../approval/readership.js'
 import { isRedaction } from '../../approval/redaction.js'
 import { isFolderGlob } from '../../approval/service-scope.js'
 import type { Glob, Op, Path, ProposeBody } from '../../approval/types.js'
@@ -210,7 +210,7 @@ export function placesToRewrite(
     tops.every((one) => one.startsWith(over)),
   )
   const folders = tops.length > foldersNamedMax ? [common ?? '/'] : tops
-  const parting = [...globsOnlyIn(before, after), ...globsOnlyIn(after, before)]
+  const parting = globsThatDiffer(before, after)
     .filter((glob) => folders.some((folder) => dividesFolder(glob, folder)))
     .map((glob) => (isFolderGlob(glob) ? glob.slice(0, -2) : glob))
   return [...new Set([...folders, ...parting])].sort(compareCodeUnits)
@@ -219,17 +219,6 @@ export function placesToRewrite(
 export const ownFoldersOf = (paths: readonly Path[]): readonly string[] => [
   ...new Set(paths.map((path) => path.slice(0, path.lastIndexOf('/') + 1))),
 ]
-
-function globsOnlyIn(one: Readership, other: Readership): readonly Glob[] {
-  const grantsOf = ({ documents, scopes }: Readership): readonly (readonly [Glob, string])[] => [
-    ...documents.flatMap(({ paths, people, groups, members }) =>
-      paths.map((glob) => [glob, JSON.stringify([people, groups, members])] as const),
-    ),
-    ...scopes.map(([service, prefix]) => [`${prefix}**`, service] as const),
-  ]
-  const shared = new Set(grantsOf(other).map(String))
-  return grantsOf(one).flatMap((grant) => (shared.has(String(grant)) ? [] : grant[0]))
-}
 
 function dividesFolder(glob: Glob, folder: string): boolean {
   const [part = [], whole = []] = parsedGlobs([glob, `${folder}**`])

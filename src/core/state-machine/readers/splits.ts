@@ -9,8 +9,14 @@ import { atPath } from '../../approval/forms/path-list.js'
 import { isLayoutPath } from '../../approval/layout-path.js'
 import { overlapsSome } from '../../approval/read-rights.js'
 import { isChangePath, pathOfChange } from '../../approval/redaction.js'
-import { areAmong, pathsNamedBy, Readership, type PathReaders } from '../../approval/readership.js'
-import type { Hex16, Path, ProposeBody, Revision } from '../../approval/types.js'
+import {
+  areAmong,
+  globsThatDiffer,
+  pathsNamedBy,
+  Readership,
+  type PathReaders,
+} from '../../approval/readership.js'
+import type { Glob, Hex16, Path, ProposeBody, Revision } from '../../approval/types.js'
 import { caches, type Cache } from '../../../base/caches.js'
 import { CountersignError } from '../../../base/errors.js'
 import { aside, isPaced } from '../../../base/pacing.js'
@@ -35,7 +41,6 @@ import {
 } from '../state/config-tree.js'
 import { loadHistory } from '../state/large-change.js'
 import {
-  activationRowId,
   indexOfActivationRowId,
   writeRowId,
   type ChangeRow,
@@ -43,6 +48,7 @@ import {
 } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { isRepeated, signerBefore } from './rewrites.js'
+import { findCandidates, stagedWrites } from './split-candidates.js'
 
 export interface Split {
   readonly changeId: Hex16
@@ -78,21 +84,25 @@ interface Scan {
 
 const scansOf = caches.memoize<State, Cache<string, Scan>>(() => caches.recent(64))
 
-/** Returns the changes that are split under `after`, apart from the values that are split under `before` too. */
+/**
+ * Returns the changes that are split under `after`, apart from the values that are split under `before` too. It may leave
+ * out those that show no path of `globs`.
+ */
 export function findSplits(
   context: ReadContext,
   before: Readership,
   after: Readership,
+  globs: readonly Glob[] = globsThatDiffer(before, after),
 ): readonly Split[] {
   const { state } = context
-  if (after.documents.length === 0) return []
+  if (after.documents.length === 0 || globs.length === 0) return []
   const finder = new HarmFinder(context, before, after)
-  const name = `splits from ${before.digest} to ${after.digest}`
-  const scanned = aside(name, whileOpen(state, finder.scan(scansOf(state).get(name))))
+  const name = `splits from ${before.digest} to ${after.digest} at ${globs.join()}`
+  const scanned = aside(name, whileOpen(state, finder.scan(globs, scansOf(state).get(name))))
   // Without pacing, the steps run inside the transaction, which may be dropped.
   if (isPaced() || !state.journal.isOpen) scansOf(state).set(name, scanned)
   // The steps have not seen what the running entry has activated.
-  const { harms } = atOnce(finder.scan(scanned))
+  const { harms } = atOnce(finder.scan(globs, scanned))
   const outside = new Set(
     stagedWrites(state).map((write) => writeRowId(write.path, revisionOutside(state, write))),
   )
@@ -197,11 +207,6 @@ function signersBeneath(state: State, path: Path, revision: Revision): readonly 
   return [activation, signerBefore(state, path, index), ...signersBeneath(state, path, index)]
 }
 
-const stagedWrites = (state: State): readonly Written[] =>
-  [...state.stageIndex.rollingOut].flatMap(
-    (changeId) => state.activationOf(state.changes.get(changeId))?.written ?? [],
-  )
-
 /** A snapshot may replace the state between the steps of a preview or a view. */
 function* whileOpen<T>(state: State, steps: Steps<T>): Steps<T> {
   while (!state.recordReader.isClosed) {
@@ -231,16 +236,19 @@ class HarmFinder {
   }
 
   /** Covers every change that may be needed. One that is not needed becomes so again only by a later activation. */
-  *scan(earlier: Scan | undefined): Steps<Scan> {
+  *scan(globs: readonly Glob[], earlier: Scan | undefined): Steps<Scan> {
     const { state } = this.#context
     const [upTo = ''] = state.writeIndex.latestActivations(1)
     if (earlier?.upTo === upTo) return earlier
-    const ids = earlier
-      ? [...state.writeIndex.activationsFrom(earlier.upTo)]
-      : yield* this.#live(indexOfActivationRowId(upTo || '0'))
+    const changeIds = earlier
+      ? yield* mapInSteps(
+          [...state.writeIndex.activationsFrom(earlier.upTo)],
+          (id) => state.activations.get(id)?.changeId ?? '',
+        )
+      : yield* findCandidates(state, globs, indexOfActivationRowId(upTo || '0'))
     const harms = new Map(earlier?.harms)
-    for (const id of ids) {
-      const change = state.changes.get(state.activations.get(id)?.changeId ?? '')
+    for (const changeId of changeIds) {
+      const change = state.changes.get(changeId)
       if (change === undefined || change.paths.every(isSystemPath)) continue
       const found = yield* this.harmsOf(change)
       if (found.now.writes.length + found.ifUndone.writes.length === 0)
@@ -249,27 +257,6 @@ class HarmFinder {
       yield 0
     }
     return { harms, upTo }
-  }
-
-  /** Returns the ids of the activations that readers may still get, or that may be undone. */
-  *#live(index: Revision): Steps<Iterable<string>> {
-    const { state } = this.#context
-    const { writeIndex, stageIndex, changeIndex } = state
-    const unfinished = [
-      ...stageIndex.rollingOut,
-      ...changeIndex.underReview,
-      ...changeIndex.temporary,
-    ]
-    const revisions = new Set(stagedWrites(state).map((write) => revisionOutside(state, write)))
-    yield* mapInSteps(writeIndex.writtenBelow(''), (path) => {
-      // The state may move on between the steps, and the next scan takes what comes later.
-      revisions.add(writeIndex.revisionBefore(path, index + 1) ?? 0)
-    })
-    const ids = yield* mapInSteps(revisions, (revision) =>
-      state.activations.firstIds(activationRowId(revision, 0).replace(/@.*/, '@')),
-    )
-    const own = unfinished.flatMap((changeId) => state.changes.get(changeId)?.activation ?? [])
-    return new Set([...ids.flat(), ...own])
   }
 
   *harmsOf(change: ChangeRow): Steps<Harms> {

@@ -5,11 +5,17 @@ import {
   isSystemPath,
   isWithin,
   serviceScopeOf,
+  type Glob,
   type Id,
   type Path,
   type ProposeBody,
 } from '../../../core/approval/index.js'
-import { areAmong, mayServiceRead, Readership } from '../../../core/approval/readership.js'
+import {
+  areAmong,
+  globsThatDiffer,
+  mayServiceRead,
+  Readership,
+} from '../../../core/approval/readership.js'
 import { shortId } from '../../../base/short-id.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
@@ -21,7 +27,10 @@ import {
 } from '../../../core/state-machine/readers/same-readers.js'
 import { findSplits, type Split } from '../../../core/state-machine/readers/splits.js'
 import type { Parts } from '../../../core/state-machine/state/config-tree.js'
-import { decodeDocuments } from '../../../core/approval/documents/registry.js'
+import {
+  decodeDocuments,
+  type GovernedDocument,
+} from '../../../core/approval/documents/registry.js'
 import { overlay } from '../../../core/approval/documents/transition.js'
 
 export interface StoppedReaders {
@@ -70,13 +79,15 @@ function stoppedBySplits(context: ReadContext, body: ProposeBody): StoppedReader
   const before = readershipOf(state)
   const after = readershipOf(state, body.ops)
   const unrestricted = new Readership([], [])
-  const splitNow = findSplits(context, unrestricted, before)
+  // A service that is added or comes back may meet a change that is split already.
+  const globs = [...globsThatDiffer(before, after), ...scopesIn(context, body)]
+  const splitNow = findSplits(context, unrestricted, before, globs)
   const stoppedNow = servicesStopped(context, { ops: [] }, before, splitNow)
   const newlyStopped = (splits: readonly Split[]): readonly Id[] =>
     servicesStopped(context, body, after, splits).filter((id) => !stoppedNow.includes(id))
   // A change that is split already counts if it stops a further service.
   const known = new Map(splitNow.map(({ changeId, paths }) => [changeId, new Set(paths)]))
-  const splits = findSplits(context, unrestricted, after).filter((split) => {
+  const splits = findSplits(context, unrestricted, after, globs).filter((split) => {
     // The nodes activate no change that makes a new split, so one that waits needs no warning of it.
     const isNew = split.paths.some((path) => known.get(split.changeId)?.has(path) !== true)
     if (isNew) return awaited.length === 0
@@ -117,14 +128,28 @@ const onePerReaders = (readership: Readership, paths: readonly Path[]): readonly
   ...new Map(paths.map((path) => [readership.of(path).key, path])).values(),
 ]
 
-function servicesStopped(
+function documentsIn(
   { state: { governance } }: ReadContext,
   { ops }: Pick<ProposeBody, 'ops'>,
+): readonly GovernedDocument[] {
+  const decoded = decodeDocuments(ops.filter(mayAlterReaders), governance.featureLevel)
+  return decoded.kind === 'refused' ? [] : decoded.documents
+}
+
+const scopesIn = (context: ReadContext, body: ProposeBody): readonly Glob[] =>
+  documentsIn(context, body)
+    .flatMap(({ kind, value }) => (kind === 'person' && value !== 'deleted' ? value : []))
+    .flatMap((person) => serviceScopeOf(person) ?? [])
+    .map((prefix) => `${prefix}**`)
+
+function servicesStopped(
+  context: ReadContext,
+  body: Pick<ProposeBody, 'ops'>,
   readership: Readership,
   splits: readonly Pick<Split, 'paths' | 'shown'>[],
 ): readonly Id[] {
-  const decoded = decodeDocuments(ops.filter(mayAlterReaders), governance.featureLevel)
-  return [...overlay(governance, decoded.kind === 'refused' ? [] : decoded.documents).people()]
+  if (splits.length === 0) return []
+  return [...overlay(context.state.governance, documentsIn(context, body)).people()]
     .filter((person) => {
       const scope = person.status === 'active' ? serviceScopeOf(person) : undefined
       return (
