@@ -84,7 +84,8 @@ export async function listen(options: {
     const [peer, { sinceMs }] = oldest
     if (performance.now() - sinceMs < handshakeMs) return false
     forget(peer)
-    return true
+    // A surplus connection has held no place.
+    return madeRoom()
   }
 
   function forget(peer: string): void {

@@ -135,3 +135,20 @@ await t.test('when all connections are taken, the next caller is told so, and cu
   await closed
   t.match(await on.client.status(), { nodeId: 'node-1' })
 })
+
+await t.test('closing a silent connection above the limit makes no room', async (t) => {
+  const on = await grpcHarness(t, { size: 1, limits: { connectionsMax: 1, firstCallMs: 60_000 } })
+  t.match(await on.client.status(), { nodeId: 'node-1' })
+  const [host, port] = (on.addresses[0] ?? '').split(':')
+  const silent = net.connect(Number(port), host).resume()
+  t.teardown(() => silent.destroy())
+  // Each caller is refused, and the first that finds the silent connection old enough closes it.
+  while (!silent.closed) {
+    const next = session(t, on)
+    const closed = isClosed(next)
+    const refused = call(next, changesMethods.proposeStream.path).end()
+    const [answer] = (await once(refused, 'response')) as [http2.IncomingHttpHeaders]
+    t.match(refusalIn(answer), { code: 'BUSY' })
+    await closed
+  }
+})
