@@ -55,7 +55,7 @@ export async function readGovernance(
 }
 
 export function decodeEntries(entries: readonly EntryView[]): readonly GovernedDocument[] {
-  return unlessRefused(decodeDocuments(entries.flatMap(putOf))).documents
+  return unlessRefused(decodeDocuments(entries.flatMap(putOf), 'stored')).documents
 }
 
 /** Takes only the minimum approvals and the nodes from genesis. Its other documents may have been replaced since. */

@@ -21,6 +21,8 @@ export interface DocumentKind<Value> {
   readonly level: number
   /** Returns its shape at a feature level. The shape of a released level never changes. */
   readonly check: (level: number) => FormCheck
+  /** A cheaper check for a document that the nodes have accepted. It still ensures the type, and texts that are safe to print. */
+  readonly checkStored?: FormCheck
   readonly mayDelete: 'deleted' extends Value ? true : false
   /** Checks the transition against the state before and after the change. {@link followsAny} allows all. */
   readonly mayFollow: (after: Value, name: string, input: Succession) => Refusal | null

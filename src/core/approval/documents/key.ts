@@ -1,9 +1,11 @@
 /** The keys of people, at `/sys/keys/<keyId>` and in genesis. A key is revoked, never deleted. */
 import type { Refusal } from '../../../base/errors.js'
 import { fieldText } from '../../../base/refusals/approval-texts.js'
+import { fromBase64 } from '../../signing/base64.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import { envelopeFromJson, payloadType, verifyEnvelope } from '../../signing/envelope.js'
 import { decodePersonKey } from '../../signing/person-key.js'
+import { computeKeyId, rawPublicKey } from '../../signing/verify.js'
 import { features, predates, laterSignature, signatureFormsAt } from '../bodies/features.js'
 import {
   anyJson,
@@ -47,13 +49,23 @@ const fields = { ...plainFields, algorithm: required(anyJson), authenticator: op
 /** The shape before the feature level that adds checks. */
 const keyWithoutChecks = object<PersonKey>(fields, checkId)
 
-const keyWithUses = (use: FormCheck): FormCheck =>
-  object<PersonKey>({ ...fields, uses: required(setOfStrings(use, { min: 1, max: 4 })) }, checkId)
+const keyWithUses = (use: FormCheck, check = checkId): FormCheck =>
+  object<PersonKey>({ ...fields, uses: required(setOfStrings(use, { min: 1, max: 4 })) }, check)
 
 /** The shape before the feature level that adds scoped services. */
 const keyWithoutReports = keyWithUses(oneOf('propose', 'approve', 'detect', 'analyse', 'check'))
 
-export const key = keyWithUses(oneOf('propose', 'approve', 'detect', 'analyse', 'check', 'report'))
+const anyUse = oneOf('propose', 'approve', 'detect', 'analyse', 'check', 'report')
+
+export const key = keyWithUses(anyUse)
+
+/** Spares the test of the curve point, which takes most of the time. Code that verifies with the key runs it. */
+const registeredKey = keyWithUses(anyUse, (one, at) => {
+  const spki = fromBase64(one.publicKey)
+  const isPlain = one.algorithm === 'ed25519' && one.authenticator === undefined
+  const fits = isPlain && spki !== null && rawPublicKey(spki) !== null
+  return fits && computeKeyId(spki) === one.keyId ? null : checkId(one, at)
+})
 
 function keyAt(level: number): FormCheck {
   if (predates(level, 'authenticators')) return plainKey
@@ -80,6 +92,7 @@ export const keyRow: DocumentKind<PersonKey> = {
   change: 'identity',
   level: features.basics,
   check: keyAt,
+  checkStored: registeredKey,
   mayDelete: false,
   mayFollow: (after, _keyId, input) => checkKey(after, input),
   weakens: (after, keyId, { before }) => !isAsTight(before.key(keyId), after),

@@ -152,15 +152,18 @@ export function checkKind(kind: ChangeKind, paths: readonly Path[], level: numbe
   return null
 }
 
+/** A feature level, or `stored` for documents that a client has read from the nodes. */
+type DecodingLevel = number | 'stored'
+
 type DecodedDocument =
   | { readonly kind: 'ok'; readonly document: GovernedDocument }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
 /** Checks only the shape (see transition.ts). Without `level`, every field that this build knows is accepted. */
-export function decodeDocument(op: Op, level = Number.POSITIVE_INFINITY): DecodedDocument {
+export function decodeDocument(op: Op, level: DecodingLevel = Infinity): DecodedDocument {
   const place = locateDocument(op.path)
   if (place === null) return refused(invalid(op.path, fieldText.unknownDocument))
-  const { mayDelete, check, nameField } = rowOf(place.kind)
+  const { mayDelete, check, checkStored, nameField } = rowOf(place.kind)
   if (op.action === 'delete') {
     return mayDelete
       ? decoded(place, 'deleted')
@@ -171,7 +174,8 @@ export function decodeDocument(op: Op, level = Number.POSITIVE_INFINITY): Decode
   }
   const { path, value } = op
   if (measureDepth(value) > valueDepthMax) return refused(invalid(path, 'is nested too deep'))
-  const fault = check(level)(value, path)
+  const form = level === 'stored' ? (checkStored ?? check(Infinity)) : check(level)
+  const fault = form(value, path)
   if (fault !== null) return refused(fault)
   if (nameField !== undefined && (value as NamedValue)[nameField] !== place.name) {
     return refused(invalid(`${path}.${nameField}`, 'must agree with the path'))
@@ -195,7 +199,7 @@ function refused(fault: Refusal): DecodedDocument {
 
 export function decodeDocuments(
   ops: readonly Op[],
-  level?: number,
+  level?: DecodingLevel,
 ):
   | { readonly kind: 'ok'; readonly documents: readonly GovernedDocument[] }
   | { readonly kind: 'refused'; readonly refusal: Refusal } {
