@@ -131,10 +131,9 @@ export class Effect {
    */
   pathsOutside(permitted: readonly ParsedGlob[]): readonly Path[] {
     const includes = (glob: ParsedGlob): boolean => permitted.some((one) => globCovers(one, glob))
-    const guarded = [...this.#governed.policies()]
-      .flatMap(({ document }) => document.rules.filter(isOrdinary))
-      .flatMap(({ paths }) => prepareGlobs(paths))
-      .filter((glob) => this.#isNear(glob) && !includes(glob.segments))
+    const guarded = [...this.#governed.policies()].flatMap(({ document }) =>
+      ordinaryGlobs(document).filter((glob) => this.#isNear(glob) && !includes(glob.segments)),
+    )
     const isOutside = (written: Written): boolean => {
       const matches = (glob: ParsedGlob): boolean => globMatchesSegments(glob, written.segments)
       if (!permitted.some(matches)) return true
@@ -262,6 +261,10 @@ export const isOrdinary = ({ kind = 'ordinary' }: Rule): boolean => kind === 'or
 /** Decoded documents are immutable, so what follows from them is computed once. */
 const prepareGlobs = caches.memoize((globs: readonly Glob[]): readonly PreparedGlob[] =>
   globs.map((glob) => ({ segments: parseGlob(glob) ?? [], flat: flattenGlob(glob) })),
+)
+
+const ordinaryGlobs = caches.memoize((policy: PolicyDocument): readonly PreparedGlob[] =>
+  policy.rules.filter(isOrdinary).flatMap(({ paths }) => prepareGlobs(paths)),
 )
 
 /** Returns the paths and folders that the ordinary rules with `propose` spell out. */

@@ -163,3 +163,18 @@ await t.test(
     t.notOk(reaches('/a/peers/0/pin', 15))
   },
 )
+
+await t.test('the rules of a policy are gone through once, for all permissions', async (t) => {
+  let reads = 0
+  const counted = {
+    ...rule('db', []),
+    get paths(): readonly string[] {
+      reads += 1
+      return ['/p/db/port']
+    },
+  }
+  const policies = [{ name: 'one', document: policy(counted) }]
+  const outside = (): readonly string[] =>
+    new Effect(['/q/a'], { featureLevel: 15, policies: () => policies }).pathsOutside([])
+  t.strictSame([outside(), outside(), reads], [['/q/a'], ['/q/a'], 1])
+})
