@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
-import { ignoreFailure } from '../../base/failures.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { timeText } from '../../base/time-text.js'
 import type { SealStatus } from '../../client/changes/index.js'
 import { alikeSecretText, type Exposure } from '../../domain/secrets/index.js'
@@ -14,16 +15,24 @@ interface Options {
   readonly for?: string
 }
 
-/** After this time, the list says that the history is incomplete. */
+/** After this time, the list says that the search has failed. */
 const historyMs = 60_000
 
-async function readExposures(
-  session: Session,
-  prefix: string,
-): Promise<ReadonlyMap<string, Partial<Exposure>>> {
+interface SearchResult {
+  readonly exposures: ReadonlyMap<string, Partial<Exposure>>
+  /** Why the node gave no answer. The list is of use without one. */
+  readonly searchError: ErrorCode | null
+}
+
+async function readExposures(session: Session, prefix: string): Promise<SearchResult> {
   const client = await session.client()
-  const found = await client.listExposures(prefix, { deadlineMs: historyMs }).catch(ignoreFailure)
-  return new Map(found?.value.exposures.map((one) => [one.path, one]))
+  try {
+    const { value } = await client.listExposures(prefix, { deadlineMs: historyMs })
+    return { exposures: new Map(value.exposures.map((one) => [one.path, one])), searchError: null }
+  } catch (thrown) {
+    if (!(thrown instanceof CountersignError)) throw thrown
+    return { exposures: new Map(), searchError: thrown.code }
+  }
 }
 
 export function define(command: Command, open: OpenSession): void {
@@ -39,7 +48,7 @@ export function define(command: Command, open: OpenSession): void {
         unreadable,
         retired,
       } = await readSealedValues(session, prefix, wanted)
-      const exposures = await readExposures(session, prefix)
+      const { exposures, searchError } = await readExposures(session, prefix)
       const values = found.map(({ entry: { path, modRevision, content }, ...status }) => ({
         path,
         modRevision,
@@ -47,7 +56,7 @@ export function define(command: Command, open: OpenSession): void {
         ...status,
         ...(exposures.get(path) ?? { isHistoryComplete: false }),
       }))
-      output.result({ prefix, values, revision, unreadable }, () =>
+      output.result({ prefix, values, revision, unreadable, searchError }, () =>
         table(
           ['PATH', 'INDEX', 'SEALED FOR', 'STATE', 'SEALED BY', 'WHEN', 'MAY ALSO KNOW IT'],
           values.map((value) => [
@@ -61,6 +70,11 @@ export function define(command: Command, open: OpenSession): void {
           ]),
         ),
       )
+      if (searchError !== null) {
+        output.warn(
+          `the history could not be searched (${searchError}), so who has seen these secrets is unknown. Try again, or give a longer prefix.`,
+        )
+      }
       if (values.length === 0)
         output.note(`No sealed values under ${escapeLine(prefix)} that you may read.`)
       if (values.some(({ maybeKnownTo = [] }) => maybeKnownTo.length > 0)) {

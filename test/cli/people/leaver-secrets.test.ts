@@ -132,7 +132,8 @@ await t.test('the node searches, so no history is downloaded', async (t) => {
   const calls = (['listChanges', 'getChange', 'history'] as const).map((name) =>
     t.capture(client, name, client[name].bind(client)),
   )
-  const { values } = (await cs('sealed list --json')).json.result
+  const { values, searchError } = (await cs('sealed list --json')).json.result
+  t.equal(searchError, null)
   t.match(values, [{ isHistoryComplete: true }, { isHistoryComplete: true }])
   t.strictSame(
     calls.flatMap((made) => made()),
@@ -147,7 +148,11 @@ await t.test('a search that runs out of time says so, and lists nothing as found
   const { stderr } = await cs('person remove alice --as bob')
   t.notMatch(stderr, /Secrets to rotate|no current secret/)
   t.match(stderr, 'The secrets that alice has seen could not be looked up (UNREACHABLE)')
-  t.match((await cs('sealed list /prod/till/b')).stdout, 'unknown (history incomplete)')
+  t.match(await cs('sealed list /prod/till/b'), {
+    stdout: 'unknown (history incomplete)',
+    stderr: 'the history could not be searched (UNREACHABLE)',
+  })
+  t.equal((await cs('sealed list --json')).json.result['searchError'], 'UNREACHABLE')
 })
 
 await t.test('what cannot be looked up is said, and holds up no removal', async (t) => {
