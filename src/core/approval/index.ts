@@ -148,6 +148,7 @@ export {
   readAgeHeader,
   listedInHeader,
   listServices,
+  mayBeSummary,
   readSealedFor,
   servicesStanza,
   sealedPlace,

@@ -95,9 +95,13 @@ export function readSealedFor(sealed: Sealed): readonly SealedFor[] | null {
   return listedInHeader(sealed) ?? parseServices(sealed.keyReference)
 }
 
+/** Reports whether the reference may only stand for a list of services, which is then in the ciphertext's header. */
+export const mayBeSummary = (keyReference: string): boolean =>
+  /^age:\d+-services\/\w+$/.test(keyReference)
+
 /** Returns null unless the header has exactly one list, and the reference is the summary of that list. */
 export function listedInHeader({ ciphertext, keyReference }: Sealed): readonly SealedFor[] | null {
-  if (!/^age:\d+-services\/\w+$/.test(keyReference)) return null
+  if (!mayBeSummary(keyReference)) return null
   const [stanza, ...others] = (
     readAgeHeader(fromBase64(ciphertext) ?? new Uint8Array(0)) ?? []
   ).filter(({ words }) => words[0] === servicesStanza)

@@ -35,7 +35,7 @@ export function setBack(context: ApplyContext, now: Ms): void {
 
 function recountChanges(context: ApplyContext, now: Ms): void {
   const { state } = context
-  for (const { changeId, isTimed } of state.changeList.newestFirst()) {
+  for (const [, { changeId, isTimed }] of state.changeList.inOrder('opened')) {
     const change = isTimed ? state.changes.get(changeId) : undefined
     if (change === undefined) continue
     const next = isOpen(change) ? openSince(context, change, now) : endingWithin(state, change, now)

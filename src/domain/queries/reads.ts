@@ -85,6 +85,13 @@ import {
   type TimelineEvents,
   type TimelineQuery,
 } from './incidents/timeline.js'
+import {
+  sealedNamesakes,
+  sealedPaths,
+  writtenTwins,
+  type NamesakeQuery,
+} from './values/secret-paths.js'
+import type { SealedProposal } from '../../core/state-machine/state/sealed-index.js'
 import { touchesOf, type Touched, type TouchMark } from './values/touches.js'
 import { listVersion, receiptsVersion } from './values/versions.js'
 import {
@@ -154,6 +161,12 @@ export interface MachineReads {
     path: Path,
     page: { readonly limit: number; readonly before?: Revision },
   ): readonly HistoryView[]
+  /** Returns the paths whose latest write is sealed, in code-unit order. */
+  sealedPaths(query: { readonly prefix: string } & Restricted): Steps<readonly Path[]>
+  /** Returns the sealed values that were ever proposed at paths with the same last name. */
+  sealedNamesakes(query: NamesakeQuery): Steps<readonly SealedProposal[]>
+  /** Returns the paths that were ever written and that differ from this one at most in their top folder. */
+  writtenTwins(query: NamesakeQuery): Steps<readonly Path[]>
   /** `latest` leaves out superseded revisions, each of which may be as large as a command. `nowMs` adds `timing`. */
   change(
     changeId: Hex16,
@@ -274,6 +287,9 @@ export function createReads(current: () => ReadContext, attempt: PreviewAttempt)
     listVersion: (prefix, viewer) => listVersion(current().state, prefix, viewer),
     receiptsVersion: (changeIds) => receiptsVersion(current().state, changeIds),
     history: (path, page) => historyOf(current(), path, page),
+    sealedPaths: (query) => sealedPaths(current, query),
+    sealedNamesakes: (query) => sealedNamesakes(current, query),
+    writtenTwins: (query) => writtenTwins(current, query),
     change: (changeId, requester, revisions, nowMs) => {
       const change = current().state.changes.get(changeId)
       if (change === undefined) return undefined

@@ -8,7 +8,15 @@ import type { EntryView, HistoryView, MachineReads, RevisionView } from '../quer
 /** Returns the state of the current step. */
 export type Past = () => Pick<
   MachineReads,
-  'get' | 'paths' | 'history' | 'scanChanges' | 'pathsOf' | 'revisions'
+  | 'get'
+  | 'paths'
+  | 'history'
+  | 'scanChanges'
+  | 'pathsOf'
+  | 'revisions'
+  | 'sealedPaths'
+  | 'sealedNamesakes'
+  | 'writtenTwins'
 >
 
 export interface ChangeAtPaths {

@@ -1,10 +1,10 @@
 /** Reads all that was ever written or proposed at the path of a secret, and by whom. */
-import type { Hex16, Id, Ms, Path, Revision } from '../../core/approval/index.js'
+import type { Hex16, Id, Ms, Path } from '../../core/approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { pushAll } from '../../base/lists.js'
 import type { Steps } from '../../base/steps.js'
-import type { EntryView } from '../queries/index.js'
-import { readRevisions, readWrites, scanPast, type Past } from './past.js'
+import type { EntryView, SealedProposal } from '../queries/index.js'
+import { readRevisions, readWrites, type Past } from './past.js'
 
 export interface SecretVersion {
   readonly content: EntryView['content']
@@ -25,32 +25,28 @@ interface Proposed extends SecretVersion {
   readonly index: number
 }
 
-/** Reads each path and change once. */
+type ProposalsByPath = ReadonlyMap<Path, readonly SealedProposal[]>
+
+export const nameOf = (path: Path): string => path.slice(path.lastIndexOf('/'))
+
+/** Reads each name, path and change once. */
 export class SecretVersions {
   readonly #now: Past
-  /** A withdrawn change counts too, because somebody else can propose its ciphertext again. */
-  readonly changesAt = new Map<Path, Hex16[]>()
+  readonly #names = new Map<string, ProposalsByPath>()
   readonly #paths = new Map<Path, SecretHistory>()
   readonly #changes = new Map<Hex16, ReadonlyMap<Path, readonly Proposed[]> | undefined>()
 
-  private constructor(now: Past) {
+  constructor(now: Past) {
     this.#now = now
   }
 
-  static *open(now: Past): Steps<SecretVersions> {
-    const versions = new SecretVersions(now)
-    for (let before: Revision | undefined; ; yield 0) {
-      const { changes, next } = scanPast(now, before)
-      for (const { changeId, paths } of changes) {
-        for (const path of paths) {
-          const ids = versions.changesAt.get(path) ?? []
-          ids.push(changeId)
-          versions.changesAt.set(path, ids)
-        }
-      }
-      if (next === null) return versions
-      before = next
-    }
+  /** A withdrawn change counts too, because somebody else can propose its ciphertext again. */
+  *namedLike(path: Path): Steps<ProposalsByPath> {
+    const found =
+      this.#names.get(nameOf(path)) ??
+      groupedBy(yield* this.#now().sealedNamesakes({ path }), (one) => one.path)
+    this.#names.set(nameOf(path), found)
+    return found
   }
 
   *at(path: Path): Steps<SecretHistory> {
@@ -67,7 +63,8 @@ export class SecretVersions {
     )
     const all: Proposed[] = []
     let isComplete = history !== undefined
-    for (const id of new Set([...sealing, ...(this.changesAt.get(path) ?? [])])) {
+    const proposals = (yield* this.namedLike(path)).get(path) ?? []
+    for (const id of new Set([...sealing, ...proposals.map(({ changeId }) => changeId)])) {
       const proposed = yield* this.#proposedIn(id)
       // Only the history of the path may tell that a hidden change exists.
       if (proposed === undefined && sealing.has(id)) isComplete = false

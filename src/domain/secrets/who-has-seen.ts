@@ -11,12 +11,12 @@ import {
   type Ms,
   type Path,
 } from '../../core/approval/index.js'
-import { groupedBy } from '../../base/grouped-by.js'
-import { mapInSteps, type Steps } from '../../base/steps.js'
+import type { Steps } from '../../base/steps.js'
 import type { EntryView } from '../queries/index.js'
 import { sealedBytes } from './age-file.js'
 import type { KeyFolder } from './key-folders.js'
-import { pickEntries, type Past } from './past.js'
+import { keysOf, SecretNamesakes } from './namesakes.js'
+import type { Past } from './past.js'
 import { SecretVersions, type SecretVersion, type SecretHistory } from './secret-versions.js'
 
 type SealedContent = Extract<EntryView['content'], { readonly kind: 'sealed' }>
@@ -50,14 +50,13 @@ export const alikeSecretText =
 
 /** Answers for each sealed value under the prefix, in the order of their paths. */
 export function* whoHasSeen(now: Past, prefix: string): Steps<readonly Exposure[]> {
-  const secrets = yield* pickEntries(now, prefix, ({ path, content }) =>
-    content.kind === 'sealed' ? { path, content } : undefined,
-  )
-  if (secrets.length === 0) return []
-  const history = yield* SecretVersions.open(now)
-  const namesakes = yield* namesakesIn(history)
+  const history = new SecretVersions(now)
+  const namesakes = new SecretNamesakes(now, history)
   const exposures: Exposure[] = []
-  for (const { path, content } of secrets) {
+  for (const path of yield* now().sealedPaths({ prefix })) {
+    const content = now().get(path, 'tree')?.content
+    // It may have been replaced since it was listed.
+    if (content?.kind !== 'sealed') continue
     const { versions, isComplete } = yield* readRelated(history, path, namesakes)
     exposures.push({ path, ...compareVersions(content, versions), isHistoryComplete: isComplete })
     yield 0
@@ -65,50 +64,11 @@ export function* whoHasSeen(now: Past, prefix: string): Steps<readonly Exposure[
   return exposures
 }
 
-const nameOf = (path: Path): string => path.slice(path.lastIndexOf('/'))
-const withoutEnvironment = (path: Path): string => path.slice(path.indexOf('/', 1))
-
-/** The paths that end in one name. */
-interface Namesakes {
-  /** By each key for which they were ever sealed, and by their path without the environment. */
-  readonly byTie: ReadonlyMap<string, readonly { readonly path: Path }[]>
-  readonly isComplete: boolean
-}
-
-/** Hundreds of services can have a secret of one name, so each name is indexed once. */
-function* namesakesIn(history: SecretVersions): Steps<(path: Path) => Steps<Namesakes>> {
-  const byName = new Map<string, Path[]>()
-  yield* mapInSteps(history.changesAt.keys(), (path) => {
-    const paths = byName.get(nameOf(path)) ?? []
-    paths.push(path)
-    byName.set(nameOf(path), paths)
-  })
-  const known = new Map<string, Namesakes>()
-  function* index(name: string): Steps<Namesakes> {
-    const ties: { readonly path: Path; readonly tie: string }[] = []
-    let isComplete = true
-    for (const path of byName.get(name) ?? []) {
-      const found = yield* history.at(path)
-      isComplete &&= found.isComplete
-      for (const tie of tiesOf(path, found.versions.flatMap(keysOf))) ties.push({ path, tie })
-    }
-    return { byTie: groupedBy(ties, ({ tie }) => tie), isComplete }
-  }
-  return function* (path) {
-    const found = known.get(nameOf(path)) ?? (yield* index(nameOf(path)))
-    known.set(nameOf(path), found)
-    return found
-  }
-}
-
-const tiesOf = (path: Path, keys: readonly string[]): ReadonlySet<string> =>
-  new Set([...keys, withoutEnvironment(path)])
-
 /** A ciphertext is bound to its path, so a rename, a promotion and a move to a shared prefix all seal it again. */
 function* readRelated(
   history: SecretVersions,
   start: Path,
-  namesakesOf: (path: Path) => Steps<Namesakes>,
+  namesakes: SecretNamesakes,
 ): Steps<SecretHistory> {
   const related = new Set([start])
   const versions: SecretVersion[] = []
@@ -121,22 +81,12 @@ function* readRelated(
       for (const deleted of version.deleted) related.add(deleted)
     }
     related.add(listOfPart(path) ?? path)
-    const keys = own.versions.flatMap(keysOf)
+    const keys = own.versions.flatMap(({ content }) => keysOf(content))
     if (keys.length === 0) continue
-    const namesakes = yield* namesakesOf(path)
-    isComplete &&= namesakes.isComplete
-    for (const tie of tiesOf(path, keys))
-      for (const other of namesakes.byTie.get(tie) ?? []) related.add(other.path)
+    for (const other of yield* namesakes.tiedTo(path, keys)) related.add(other)
     yield 0
   }
   return { versions, isComplete }
-}
-
-/** A renamed service keeps its identity, and a service with a new identity keeps its name. */
-function keysOf({ content }: SecretVersion): readonly string[] {
-  if (content.kind !== 'sealed') return []
-  const services = readSealedFor(content)
-  return services?.flatMap(({ service, mark }) => [service, mark]) ?? [content.keyReference]
 }
 
 const servicesOf = (sealed: SealedContent): readonly Id[] =>

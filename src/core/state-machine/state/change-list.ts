@@ -1,6 +1,6 @@
 /**
- * Lists all changes in the record index, in order of opening and in order of decision. Each entry has the fields that
- * lists filter by, so a search reads only the rows that may match.
+ * Lists all changes in the record index, in order of opening, in order of decision and by author. Each entry has the
+ * fields that lists filter by, so a search reads only the rows that may match.
  */
 import { isOpen } from '../../approval/change-state.js'
 import type { ChangeState, Hex16, Id, Ms, Path, Revision } from '../../approval/types.js'
@@ -32,9 +32,9 @@ export type ListPosition = readonly Revision[]
 
 /**
  * `moving`: like `opened`, but only unfinished changes. `decided`: by the index of activation or closing. `rolledBack`:
- * like `decided`, but only rolled-back changes.
+ * like `decided`, but only rolled-back changes. `by/ID`: like `opened`, but only the changes of that author.
  */
-export type ListOrder = 'opened' | 'moving' | 'decided' | 'rolledBack'
+export type ListOrder = 'opened' | 'moving' | 'decided' | 'rolledBack' | `by/${Id}`
 
 const listed = 'listed/'
 const moving = 'moving/'
@@ -60,12 +60,6 @@ export class ChangeList {
   /** The ENDED changes are also counted among the ROLLED_BACK ones. */
   count(state: ChangeState | 'ENDED'): number {
     return this.counts.get(state) ?? 0
-  }
-
-  /** Yields the changes that were opened before a log index. */
-  *newestFirst(before = Number.MAX_SAFE_INTEGER): Generator<IndexedChange> {
-    const below = listed + padded(Math.min(before, Number.MAX_SAFE_INTEGER), 16)
-    for (const { value } of this.recordIndex.descending(listed, below)) yield decodeEntry(value)
   }
 
   /** Yields the list newest first, starting after the position `behind`. */
@@ -108,6 +102,10 @@ export class ChangeList {
     if (isMoving(before) !== isMoving(after)) {
       if (isMoving(after)) recordIndex.set(moving + place, after?.changeId ?? '')
       else recordIndex.delete(moving + place)
+    }
+    if (before?.author !== after?.author) {
+      if (before !== undefined) recordIndex.delete(`by/${before.author}/${place}`)
+      if (after !== undefined) recordIndex.set(`by/${after.author}/${place}`, '')
     }
     if (before?.state === after?.state) return
     if (before !== undefined) this.add(before.state, -1)

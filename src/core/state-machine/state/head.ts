@@ -12,7 +12,7 @@ export interface Head {
 }
 
 /** Raise this whenever the derived data or its layout changes. The next startup then rebuilds it. */
-const format = 2
+const format = 3
 
 export function encodeHead(head: Head): StateWrite {
   const content = JSON.stringify({ format, ...head })

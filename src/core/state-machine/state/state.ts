@@ -61,6 +61,7 @@ import {
   type TreeRow,
   type WriteRow,
 } from './records.js'
+import { SealedIndex } from './sealed-index.js'
 import { SeenIndex } from './seen-index.js'
 import { Table, type TableOptions } from './table.js'
 import { WriteIndex } from './write-index.js'
@@ -123,6 +124,7 @@ export class State {
   readonly detectionIndex: RowsByChange<DetectionRow>
   readonly tallyIndex: RowsByChange<TallyRow>
   readonly incidentIndex: IncidentIndex
+  readonly sealedIndex: SealedIndex
   readonly seenIndex: SeenIndex
   readonly writeIndex: WriteIndex
   readonly passedRanges: PassedRanges
@@ -212,6 +214,7 @@ export class State {
     this.detectionIndex = new RowsByChange(this.detections)
     this.tallyIndex = new RowsByChange(this.tallies)
     this.incidentIndex = new IncidentIndex(this.detections, this.changes, recordIndex)
+    this.sealedIndex = new SealedIndex(this.revisions, recordIndex)
     this.seenIndex = new SeenIndex(this.seen, recordIndex)
     this.writeIndex = new WriteIndex(this.entries, this.writes, this.activations)
     this.passedRanges = new PassedRanges(this.entries)

@@ -36,9 +36,12 @@ export class WriteIndex {
     return this.writes.firstIds(`${path}/`, 1).length > 0
   }
 
-  /** Yields each path under this one that was ever written. The state may change between two of them. */
-  *writtenBelow(path: Path): Generator<Path> {
-    for (let from = `${path}/`; ;) {
+  /**
+   * Yields each path under this one that was ever written, starting behind `after`. The state may change between two
+   * of them.
+   */
+  *writtenBelow(path: Path, after = path): Generator<Path> {
+    for (let from = after === path ? `${path}/` : `${after}A`; ;) {
       const [id] = this.writes.idsFrom(`${path}/`, from)
       if (id === undefined) return
       const { path: written } = writeOfRowId(id)
@@ -46,6 +49,16 @@ export class WriteIndex {
       // `A` is the character after `@`, so this skips the path's other writes.
       from = `${written}A`
     }
+  }
+
+  /** Returns the next folder at the top, such as `/prod`, under which a path was ever written. Start with ''. */
+  topFolderAfter(top: string): string | undefined {
+    // `0` is the character after `/`, so this skips all that is in the folder.
+    for (const id of this.writes.idsFrom('/', top === '' ? '/' : `${top}0`)) {
+      const end = id.indexOf('/', 1)
+      if (end > 0) return id.slice(0, end)
+    }
+    return undefined
   }
 
   /**

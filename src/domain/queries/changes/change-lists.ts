@@ -2,7 +2,11 @@
 import { isAtOrBelow, isOpen } from '../../../core/approval/index.js'
 import type { ChangeState, Hex16, Path, Revision } from '../../../core/approval/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
-import { mayTouch, type IndexedChange } from '../../../core/state-machine/state/change-list.js'
+import {
+  mayTouch,
+  type IndexedChange,
+  type ListPosition,
+} from '../../../core/state-machine/state/change-list.js'
 import type { ChangeRow } from '../../../core/state-machine/state/records.js'
 import type { State } from '../../../core/state-machine/state/state.js'
 import { summaryOf } from './change-view.js'
@@ -43,12 +47,8 @@ export function scanChanges(state: State, query: ChangeQuery & Restricted): Scan
     return { found: rows, next: null }
   }
   const found: ScannedChange[] = []
-  const order = isOnlyOpen(query) ? 'moving' : 'opened'
   let looked = 0
-  for (const [place, line] of state.changeList.inOrder(
-    order,
-    before === undefined ? before : [before],
-  )) {
+  for (const [place, line] of linesFor(state, query)) {
     const [openedIndex = 0] = place
     const { changeId, paths } = line
     const isSeen = access === undefined || paths === null || paths.every(access.sees)
@@ -93,11 +93,22 @@ function candidates(state: State, query: ChangeQuery): Iterable<ChangeRow> {
 }
 
 /** Reads only the rows that may match. */
-function* listed({ changeList, changes }: State, query: ChangeQuery): Generator<ChangeRow> {
-  for (const line of changeList.newestFirst(query.before)) {
-    const change = mayFit(line, query) ? changes.get(line.changeId) : undefined
+function* listed(state: State, query: ChangeQuery): Generator<ChangeRow> {
+  for (const [, line] of linesFor(state, query)) {
+    const change = mayFit(line, query) ? state.changes.get(line.changeId) : undefined
     if (change !== undefined) yield change
   }
+}
+
+/** Yields the shortest list that has every match. */
+function linesFor(
+  { changeList }: State,
+  query: ChangeQuery,
+): Iterable<readonly [ListPosition, IndexedChange]> {
+  const { author, before = Infinity } = query
+  const behind = [Math.min(before, Number.MAX_SAFE_INTEGER)]
+  if (isOnlyOpen(query)) return changeList.inOrder('moving', behind)
+  return changeList.inOrder(author === undefined ? 'opened' : `by/${author}`, behind)
 }
 
 function mayFit(line: IndexedChange, { states, prefix, author }: ChangeQuery): boolean {

@@ -348,6 +348,12 @@ function visibleReads(reads: ConfigReads, permissions: ReadPermissions): ConfigR
     },
     pathsOf: (changeId) => (isChangeVisible(changeId) ? reads.pathsOf(changeId) : []),
     revisions: (changeId) => (isChangeVisible(changeId) ? reads.revisions(changeId) : []),
+    sealedPaths(query) {
+      permissions.admitPrefix(query.prefix)
+      return reads.sealedPaths({ ...query, access })
+    },
+    sealedNamesakes: (query) => reads.sealedNamesakes({ ...query, access }),
+    writtenTwins: (query) => reads.writtenTwins({ ...query, access }),
     filterFor: (person, login) => reads.filterFor(person, login),
     milestones: (changeId) => (isChangeVisible(changeId) ? reads.milestones(changeId) : {}),
     firstWrites(changeId) {
