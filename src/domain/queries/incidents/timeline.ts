@@ -21,6 +21,7 @@ import type {
 } from '../../../core/approval/index.js'
 import { maxOf } from '../../../base/lists.js'
 import type { Steps } from '../../../base/steps.js'
+import { compareCodeUnits } from '../../../core/signing/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import type { Activation, HealingMode } from '../../../core/state-machine/events.js'
 import {
@@ -30,10 +31,11 @@ import {
   writeRowId,
   type ChangeRow,
 } from '../../../core/state-machine/state/records.js'
+import { findActivations } from './activations-under.js'
 import { restoreOf } from '../epoch-document.js'
 import { cachedExcerpts } from '../excerpts.js'
 import type { ChangeListed, Restricted } from '../views.js'
-import { hasEnded } from '../../../core/state-machine/state/change-index.js'
+import { hasEnded, type StageStart } from '../../../core/state-machine/state/change-index.js'
 
 /** Both ends are inclusive. */
 export interface Period {
@@ -136,9 +138,11 @@ const findChange = cachedExcerpts({ table: ({ changes }) => changes, make: excer
 
 export function* timelineOf(current: Current, query: TimelineQuery): Steps<TimelineEvents> {
   const end = Math.min(yield* firstIndexAfter(current, query.to), query.before ?? Infinity)
+  const activations = yield* findActivations(current, end, query)
+  const starts = (yield* stagesOfFew(current, end, activations(), query)) ?? allStages(current, end)
   const parts = [
-    yield* collect(query, activationsBefore(current, end, query)),
-    yield* collect(query, stagesBefore(current, end, query)),
+    yield* collect(query, activationsOf(current, activations(), query)),
+    yield* collect(query, stagesOf(current, starts, query)),
     yield* collect(query, restoresBefore(current, end)),
   ]
   const cut = maxOf(parts.map(({ stoppedAt }) => stoppedAt))
@@ -194,17 +198,14 @@ function* collect(
 }
 
 /** Looks each row up afresh, because entries are applied between steps. */
-function* activationsBefore(
+function* activationsOf(
   current: Current,
-  end: Revision,
+  ids: Iterable<string>,
   { access, prefix = '/' }: TimelineQuery,
 ) {
-  for (let below = activationRowId(end, 0); ;) {
-    const { activations } = current().state
-    const [id] = activations.idsBelow('', below)
-    const activation = id === undefined ? undefined : findActivation(current(), id)
-    if (id === undefined || activation === undefined) return
-    below = id
+  for (const id of ids) {
+    const activation = findActivation(current(), id)
+    if (activation === undefined) return
     const at = restoreAt(current(), activation.index)?.at ?? activation.at
     const event = (): TimelineEvent | undefined => {
       if (!writesUnder(current(), id, prefix)) return undefined
@@ -250,10 +251,48 @@ function restoreAt({ state }: ReadContext, index: Revision): { readonly at: Ms }
   return body?.index === index ? body : undefined
 }
 
-function* stagesBefore(current: Current, end: Revision, { access, prefix = '/' }: TimelineQuery) {
+/** Each costs two rows. A folder with more has enough stages to fill a page from those of all folders. */
+const fewActivationsMax = 256
+
+/** Returns the later stages of these activations, newest first. Undefined if reading all stages is the cheaper way. */
+function* stagesOfFew(
+  current: Current,
+  end: Revision,
+  activations: Iterable<string>,
+  { access, prefix = '/' }: TimelineQuery,
+): Steps<readonly StageStart[] | undefined> {
+  if (prefix === '/') return undefined
+  const ids: string[] = []
+  for (const id of activations) {
+    if (ids.push(id) > fewActivationsMax) return undefined
+    yield 0
+  }
+  const starts: StageStart[] = []
+  for (const id of ids) {
+    const { changeId = '' } = findActivation(current(), id) ?? {}
+    const change = visibleChange(current(), changeId, access)
+    // A rollback is another activation of the same change.
+    const moves = change?.activation === id ? (change.rollout?.moves ?? []) : []
+    for (const [stage, { index, at }] of moves.entries())
+      if (stage > 0 && index < end) starts.push({ changeId, stage, index, at })
+    yield 0
+  }
+  return starts.sort(
+    (a, b) => b.index - a.index || compareCodeUnits(b.changeId, a.changeId) || b.stage - a.stage,
+  )
+}
+
+function* allStages(current: Current, end: Revision): Generator<StageStart> {
   let start = current().state.stageIndex.startBefore(end)
-  for (; start !== undefined; start = current().state.stageIndex.startBefore(start)) {
-    const { changeId, stage, index, at } = start
+  for (; start !== undefined; start = current().state.stageIndex.startBefore(start)) yield start
+}
+
+function* stagesOf(
+  current: Current,
+  starts: Iterable<StageStart>,
+  { access, prefix = '/' }: TimelineQuery,
+) {
+  for (const { changeId, stage, index, at } of starts) {
     const event = (): TimelineEvent | undefined => {
       const change = visibleChange(current(), changeId, access)
       // The index also has each selection of more replicas within a stage.
