@@ -5,9 +5,11 @@ import {
   type Id,
   type Ms,
   type Path,
+  type Revision,
 } from '../../../core/approval/index.js'
 import { isMember, isOpen, possibleApprovers, replacesPath } from '../../../core/approval/index.js'
 import type { Refusal } from '../../../base/errors.js'
+import { minOf } from '../../../base/lists.js'
 import { compareCodeUnits } from '../../../core/signing/index.js'
 import type { ReadContext } from '../../../core/state-machine/apply-context.js'
 import { findDependents } from '../../../core/state-machine/dependencies.js'
@@ -244,9 +246,13 @@ function buildingOn(
   const found = new Set<Hex16>()
   const undone = new Set<Hex16>()
   let looked = 0
+  let next = index
   for (const id of state.writeIndex.activationsFrom(activation)) {
     if (id === activation) continue
     if (++looked > laterMax) break
+    const at = indexOfActivationRowId(id)
+    if (at > next) next = firstWriteFrom(state, paths, at)
+    if (at < next) continue
     const later = state.activations.get(id)
     if (later?.written.some(({ path }) => paths.has(path)) !== true) continue
     for (const { path } of later.written) paths.add(path)
@@ -261,6 +267,19 @@ function buildingOn(
     if (target === undefined || !undone.has(target.changeId)) found.add(row.changeId)
   }
   return [...found].reverse()
+}
+
+/** With more paths, reading a row is cheaper than looking each of them up. */
+const lookedUpPathsMax = 16
+
+/** Returns an index before which, from `index` on, none of these paths was written. */
+function firstWriteFrom(
+  { writeIndex }: State,
+  paths: ReadonlySet<Path>,
+  index: Revision,
+): Revision {
+  if (paths.size > lookedUpPathsMax) return index
+  return minOf([...paths].map((path) => writeIndex.revisionAfter(path, index - 1) ?? Infinity))
 }
 
 /** Returns the 90th percentile of the latest rollbacks' durations, from the first request to the effect. */
