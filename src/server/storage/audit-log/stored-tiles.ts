@@ -148,13 +148,21 @@ export class StoredTiles {
         const known = this.#known.get(subtree)
         if (known !== undefined) return known
         const key = `${tile.level}/${tile.index}`
-        const reading = tiles.get(key) ?? this.tile(tile)
+        const reading = tiles.get(key) ?? this.#recentTile(tile)
         tiles.set(key, reading)
         const hash = subtreeRoot(await reading, at, count)
         this.#known.add(subtree, hash)
         return hash
       }),
     )
+  }
+
+  /** Checking a full tile takes 255 hashes, and the receipts for an edge that catches up go through one leaf by leaf. */
+  async #recentTile(tile: Tile): Promise<Uint8Array> {
+    if (tile.width < tileWidthMax) return this.tile(tile)
+    const bytes = this.#known.fullTiles.get(keyOf(tile)) ?? (await this.tile(tile))
+    this.#known.fullTiles.set(keyOf(tile), bytes)
+    return bytes
   }
 
   /** A bundle has up to 16 MiB, so it is read whole only to learn where its entries lie. */
@@ -243,12 +251,15 @@ async function readRange(
 const bundlesMax = 128
 /** About 2 MB. In a tree of a million leaves, that is every hash above the tiles of leaf hashes. */
 const hashesMax = 8192
+/** Each has 8 KiB. */
+const fullTilesMax = 16
 
 /**
- * An LRU cache of what never changes: the hashes of perfect subtrees, and where entries lie in their bundle. Most proofs
- * need the same hashes near the root.
+ * An LRU cache of what never changes: the hashes of perfect subtrees, checked full tiles, and where entries lie in their
+ * bundle. Most proofs need the same hashes near the root.
  */
 export class TileCache {
+  readonly fullTiles = caches.recent<string, Uint8Array>(fullTilesMax)
   readonly #hashes = new Map<string, Uint8Array>()
   readonly #bundles = caches.recent<bigint, { ranges: readonly EntryRange[] }>(bundlesMax)
 

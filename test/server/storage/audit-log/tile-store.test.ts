@@ -158,6 +158,28 @@ await t.test(
   },
 )
 
+await t.test('the proofs of all leaves of a full tile read it once', async (t) => {
+  const files = await grown([1400])
+  const open = files.open.bind(files)
+  let reads = 0
+  files.open = (path, mode) => {
+    if (path === 'log/tile/0/001') reads += 1
+    return open(path, mode)
+  }
+  const tiles = readerAt(files, 1400)
+  const paths: (readonly Uint8Array[])[] = []
+  for (let index = 256n; index < 512n; index++)
+    paths.push(await tiles.read(1400n, (read) => proveInclusion(index, 1400n, read)))
+  t.same(paths.at(-1)?.map(hex), tree.path(511, 1400).map(hex))
+  t.equal(reads, 1)
+  files.contents.get('log/tile/0/001')![0]! ^= 1
+  await t.rejects(
+    tiles.tile({ level: 0, index: 1n, width: 256 }),
+    { code: 'TILES_DAMAGED' },
+    'a tile that is served or scrubbed still comes from the disk',
+  )
+})
+
 await t.test('the folder is laid out as C2SP tlog-tiles has it', async (t) => {
   const files = await grown([3, 300, 520])
   const names = [...files.contents.keys()].map((name) => name.slice('log/'.length)).sort()
