@@ -154,6 +154,45 @@ await t.test(
   },
 )
 
+await t.test('a new edge notices a withheld change that a verified list does not', async (t) => {
+  const on = await upstream(t)
+  const { harness, node } = on
+  on.write('/prod/account', 'old')
+  const withheld = harness.activated({ '/prod/account': 'new', '/prod/limit': 1 })
+  on.write('/prod/limit', 2)
+  const [old] = [...harness.machine.writtenSince(0, '/prod/account')]
+  const watch = node.watch.bind(node)
+  node.watch = (request, next) =>
+    watch(request, (batch) => {
+      if (batch.changeId !== withheld) next(batch)
+    })
+  const read = node.read.bind(node)
+  node.read = (consistency, query) =>
+    read(consistency, (reads) => {
+      const get: typeof reads.get = (at, viewer) => {
+        const entry = reads.get(at, viewer)
+        if (entry === undefined || old === undefined || at !== '/prod/account') return entry
+        const content = { kind: 'value', value: 'old' } as const
+        return { ...entry, content, changeId: old.changeId, modRevision: old.revision }
+      }
+      return query(Object.assign(Object.create(reads) as typeof reads, { get }))
+    })
+
+  const genesis = encodeCanonical(harness.genesis as unknown as Json)
+  const client = connect({ addresses: [on.address], plaintext: true, trust: { genesis } })
+  t.teardown(() => {
+    client.close()
+  })
+  t.match(
+    (await client.list('/prod/')).value,
+    [{ content: { value: 'old' } }, { content: { value: 2 } }],
+    'each value has a receipt, although the cluster never had both',
+  )
+  const below = await edgeBelow(t, harness, { join: [on.address], directory: t.testdir() })
+  await until(() => below.edge.status().above.problem?.message.includes('left out') === true)
+  t.match(await below.get('/config/prod/account'), [503, { error: { code: 'NODE_STARTING' } }])
+})
+
 await t.test('neither another history nor an older one is taken from above', async (t) => {
   const on = await upstream(t)
   on.write('/prod/a', 1)
