@@ -357,7 +357,9 @@ export class EdgeData {
   }
 
   async #write(records: readonly EdgeRecord[]): Promise<void> {
-    await this.#store.write([...this.#unwritten, ...records, this.#tipRecord()])
+    const all = [...this.#unwritten, ...records, this.#tipRecord()]
+    // A new copy has served nothing yet, so after a crash it can fetch its last changes again.
+    await (this.#confirmed === null ? this.#store.defer(all) : this.#store.write(all))
     this.#unwritten = []
   }
 

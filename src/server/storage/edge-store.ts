@@ -12,6 +12,8 @@ import { hideFolder } from './hide-folder.js'
 
 const formatKey = 'format'
 const format = 'countersign-edge/v1'
+/** Deferred records are written once they have this size, which is that of some forty receipts. */
+export const deferredBytesMax = 1024 * 1024
 
 export interface EdgeRecord {
   readonly key: string
@@ -22,6 +24,9 @@ export interface EdgeRecord {
 export class EdgeStore {
   readonly #directory: string
   readonly #db: BinaryLevel
+  #deferred: { readonly records: EdgeRecord[]; bytes: number } = { records: [], bytes: 0 }
+  /** The last write with deferred records. If it failed, so does every later one, which would leave a gap. */
+  #deferredWritten: Promise<void> = Promise.resolve()
 
   private constructor(directory: string, db: BinaryLevel) {
     this.#directory = directory
@@ -54,12 +59,14 @@ export class EdgeStore {
   }
 
   async get(key: string): Promise<Uint8Array | null> {
+    await this.#flush()
     const stored = (await this.#db.get(Buffer.from(key))) as Buffer | undefined
     return stored === undefined ? null : this.#contentOf(key, stored)
   }
 
   /** Yields the records with this prefix, sorted by key. */
   async *below(prefix: string): AsyncGenerator<readonly [key: string, content: Uint8Array]> {
+    await this.#flush()
     const range = { gte: Buffer.from(prefix), lt: Buffer.from(`${prefix}\uffff`) }
     for await (const [name, stored] of this.#db.iterator(range)) {
       const key = name.toString()
@@ -67,8 +74,38 @@ export class EdgeStore {
     }
   }
 
-  /** Writes atomically and durably. Throws STORE_FAILED or DISK_FULL. */
-  async write(records: readonly EdgeRecord[]): Promise<void> {
+  /** Writes atomically and durably, after all deferred records. Throws STORE_FAILED or DISK_FULL. */
+  write(records: readonly EdgeRecord[]): Promise<void> {
+    const { records: deferred } = this.#deferred
+    this.#deferred = { records: [], bytes: 0 }
+    const written = this.#deferredWritten.then(() => this.#writeBatch([...deferred, ...records]))
+    if (deferred.length > 0) this.#deferredWritten = written
+    return written
+  }
+
+  /**
+   * Like {@link write}, but a crash may lose the records, and then all later ones too. LevelDB's own writes without a
+   * sync do not promise that: it does not sync a full log file before it begins the next.
+   */
+  async defer(records: readonly EdgeRecord[]): Promise<void> {
+    for (const record of records) {
+      this.#deferred.records.push(record)
+      this.#deferred.bytes += record.content?.length ?? 0
+    }
+    if (this.#deferred.bytes >= deferredBytesMax) await this.#flush()
+  }
+
+  async close(): Promise<void> {
+    // Deferred records may be lost, so a full disk must not keep the store open.
+    await this.#flush().catch(() => undefined)
+    await this.#db.close()
+  }
+
+  #flush(): Promise<void> {
+    return this.#deferred.records.length > 0 ? this.write([]) : this.#deferredWritten
+  }
+
+  async #writeBatch(records: readonly EdgeRecord[]): Promise<void> {
     const operations = records.map(({ key: name, content }) => {
       const key = Buffer.from(name)
       return content === null
@@ -80,10 +117,6 @@ export class EdgeStore {
     } catch (thrown) {
       throw writeFailure(this.#directory, thrown)
     }
-  }
-
-  close(): Promise<void> {
-    return this.#db.close()
   }
 
   async #claim(clusterId: string): Promise<void> {

@@ -4,16 +4,19 @@ import { proveConsistency } from '../../../src/core/audit/index.js'
 import { EdgePort } from '../../../src/daemons/edge/edge-port.js'
 import { EdgeData, type EdgeBatch } from '../../../src/daemons/edge/edge-data.js'
 import type { EdgeProofs } from '../../../src/daemons/edge/known-log.js'
+import { keys } from '../../../src/daemons/edge/records.js'
 import type { WatchBatch } from '../../../src/server/node/ports/index.js'
 import { EdgeStore } from '../../../src/server/storage/index.js'
 import { NaiveTree } from '../../support/naive-tree.js'
+import { observedLevel } from '../../support/observed-level.js'
 import { day, hour, json, minute, nodeAt } from '../../support/state-machine/harness.js'
 import { newHarness } from './upstream.js'
 
 async function below(t: Test) {
   const harness = newHarness()
   const { genesis, clusterId, trust } = harness
-  const store = await EdgeStore.open(t.testdir(), clusterId)
+  const level = observedLevel()
+  const store = await EdgeStore.open(t.testdir(), clusterId, level.disk)
   t.teardown(() => store.close())
   const edgeData = await EdgeData.read({
     wallMs: Date.now,
@@ -46,8 +49,32 @@ async function below(t: Test) {
       port.activated(news)
     })
   }
-  return { harness, store, edgeData, port, take }
+  return { harness, level, store, edgeData, port, proofs, take }
 }
+
+await t.test('a new copy syncs its changes together, and a complete one each', async (t) => {
+  const { harness, level, edgeData, proofs, take } = await below(t)
+  const storedChanges = (): readonly number[] =>
+    level.batches
+      .map((written) => written.filter((key) => key.startsWith(keys.batches)).length)
+      .filter((count) => count > 0)
+  /** Returns what was on the disk when the watchers were told. */
+  const activate = async (value: number): Promise<readonly number[]> => {
+    const receipt = await harness.receiptBytes(harness.activated({ '/prod/a': value }))
+    const batches = [...harness.machine.writtenSince(edgeData.view.revision, '/')].slice(-1)
+    let stored: readonly number[] = []
+    const proven = batches.map((batch) => ({ ...batch, receipt }))
+    await edgeData.activated(proven, proofs, () => {
+      stored = storedChanges()
+    })
+    return stored
+  }
+  for (let value = 0; value < 10; value += 1) await activate(value)
+  await take()
+  t.ok(edgeData.confirmed)
+  t.same(storedChanges(), [10], 'all are on the disk before the copy serves')
+  t.same(await activate(10), [10, 1])
+})
 
 await t.test('nobody is told that he has what he was not given yet', async (t) => {
   const { harness, store, edgeData, port, take } = await below(t)

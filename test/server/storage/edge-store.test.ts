@@ -2,7 +2,9 @@
 import path from 'node:path'
 import t from 'tap'
 import { EdgeStore, type EdgeRecord } from '../../../src/server/storage/index.js'
+import { deferredBytesMax } from '../../../src/server/storage/edge-store.js'
 import { systemDisk } from '../../../src/server/storage/disk.js'
+import { observedLevel } from '../../support/observed-level.js'
 
 const folder = t.testdir()
 const text = (content: string) => new TextEncoder().encode(content)
@@ -48,5 +50,50 @@ await t.test('a record that rotted, or stands at another key, is refused', async
     await t.rejects(again.get(key), { code: 'STORE_DAMAGED', details: { key } })
   }
   await t.rejects(below(again, 'a'), { code: 'STORE_DAMAGED' })
+  await again.close()
+})
+
+await t.test('deferred records are written together, in order, and before a read', async (t) => {
+  const directory = path.join(folder, 'deferred')
+  const level = observedLevel()
+  const store = await EdgeStore.open(directory, 'c1', level.disk)
+  level.batches.length = 0
+  await store.defer([put('a', 'first'), put('b', 'first')])
+  await store.defer([put('a', 'second')])
+  t.same(level.batches, [])
+  await store.write([put('b', 'second')])
+  t.same(level.batches, [['a', 'b', 'a', 'b']])
+  await store.defer([put('c', 'listed')])
+  t.same(await below(store, 'c'), ['c=listed'])
+  await store.defer([put('d', 'read')])
+  t.same(await store.get('d'), Buffer.from('read'))
+
+  level.batches.length = 0
+  await store.defer([put('large', 'x'.repeat(deferredBytesMax - 1))])
+  t.same(level.batches, [])
+  await store.defer([put('last byte', 'x')])
+  t.same(level.batches, [['large', 'last byte']], 'no more than the limit waits in memory')
+
+  await store.defer([put('a/closed', '')])
+  await store.close()
+  const again = await EdgeStore.open(directory, 'c1')
+  t.same(await below(again, 'a'), ['a=second', 'a/closed='])
+  await again.close()
+})
+
+await t.test('nothing is written after deferred records that were lost', async (t) => {
+  const directory = path.join(folder, 'lost')
+  const level = observedLevel()
+  const store = await EdgeStore.open(directory, 'c1', level.disk)
+  await store.defer([put('a/1', 'lost')])
+  level.failNext()
+  await Promise.all([
+    t.rejects(store.write([put('a/2', 'with it')]), { code: 'STORE_FAILED' }),
+    t.rejects(store.write([put('a/3', 'at the same time')]), { code: 'STORE_FAILED' }),
+  ])
+  await t.rejects(store.write([put('a/4', 'later')]), { code: 'STORE_FAILED' })
+  await store.close()
+  const again = await EdgeStore.open(directory, 'c1')
+  t.same(await below(again, 'a/'), [])
   await again.close()
 })
