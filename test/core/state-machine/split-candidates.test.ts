@@ -6,8 +6,14 @@ import { atOnce } from '../../../src/base/steps.js'
 import { positionsPrefixOf } from '../../../src/core/approval/layout-path.js'
 import { Readership } from '../../../src/core/approval/readership.js'
 import { pathOfChange } from '../../../src/core/approval/redaction.js'
+import {
+  ChangeReader,
+  deriveConstants,
+  type ReadContext,
+} from '../../../src/core/state-machine/apply-context.js'
 import { findCandidates } from '../../../src/core/state-machine/readers/split-candidates.js'
 import { findSplits } from '../../../src/core/state-machine/readers/splits.js'
+import { stateFrom } from '../../../src/core/state-machine/state/restore.js'
 import { casesOf } from '../../support/property-seed.js'
 import type { Scene } from '../../support/state-machine/authority-stories.js'
 import { readerStories } from '../../support/state-machine/reader-stories.js'
@@ -18,7 +24,12 @@ import { newScene, step } from './restricted-histories.js'
 
 type Played = Pick<Scene, 'harness' | 'at'>
 
-const contextOf = ({ harness }: Played) => harness.machine['context']()
+function contextOf({ harness: { genesis, clusterId, machine } }: Played): ReadContext {
+  const constants = deriveConstants(genesis, clusterId)
+  const state = stateFrom(machine.records())
+  return { constants, state, reader: new ChangeReader(state, constants) }
+}
+
 const open = new Readership([], [])
 const restricting = (glob: string): Readership =>
   new Readership([{ paths: [glob], people: [], groups: ['operators'] }], [])
