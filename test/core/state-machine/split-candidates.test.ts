@@ -6,16 +6,11 @@ import { atOnce } from '../../../src/base/steps.js'
 import { positionsPrefixOf } from '../../../src/core/approval/layout-path.js'
 import { Readership } from '../../../src/core/approval/readership.js'
 import { pathOfChange } from '../../../src/core/approval/redaction.js'
-import {
-  ChangeReader,
-  deriveConstants,
-  type ReadContext,
-} from '../../../src/core/state-machine/apply-context.js'
 import { findCandidates } from '../../../src/core/state-machine/readers/split-candidates.js'
 import { findSplits } from '../../../src/core/state-machine/readers/splits.js'
-import { stateFrom } from '../../../src/core/state-machine/state/restore.js'
 import { casesOf } from '../../support/property-seed.js'
 import type { Scene } from '../../support/state-machine/authority-stories.js'
+import { contextOf } from '../../support/state-machine/read-context.js'
 import { readerStories } from '../../support/state-machine/reader-stories.js'
 import { redactionStories } from '../../support/state-machine/redaction-stories.js'
 import { RoutineScene, routineHarness } from '../../support/state-machine/routine-scene.js'
@@ -23,12 +18,6 @@ import { stepStories } from '../../support/state-machine/step-stories.js'
 import { newScene, step } from './restricted-histories.js'
 
 type Played = Pick<Scene, 'harness' | 'at'>
-
-function contextOf({ harness: { genesis, clusterId, machine } }: Played): ReadContext {
-  const constants = deriveConstants(genesis, clusterId)
-  const state = stateFrom(machine.records())
-  return { constants, state, reader: new ChangeReader(state, constants) }
-}
 
 const open = new Readership([], [])
 const restricting = (glob: string): Readership =>

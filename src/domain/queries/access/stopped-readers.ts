@@ -81,13 +81,15 @@ function stoppedBySplits(context: ReadContext, body: ProposeBody): StoppedReader
   const unrestricted = new Readership([], [])
   // A service that is added or comes back may meet a change that is split already.
   const globs = [...globsThatDiffer(before, after), ...scopesIn(context, body)]
-  const splitNow = findSplits(context, unrestricted, before, globs)
+  if (findSplits(context, unrestricted, after, globs).length === 0) return null
+  // Only searches of all changes can be compared, and tell who is stopped already.
+  const splitNow = findSplits(context, unrestricted, before)
   const stoppedNow = servicesStopped(context, { ops: [] }, before, splitNow)
   const newlyStopped = (splits: readonly Split[]): readonly Id[] =>
     servicesStopped(context, body, after, splits).filter((id) => !stoppedNow.includes(id))
   // A change that is split already counts if it stops a further service.
   const known = new Map(splitNow.map(({ changeId, paths }) => [changeId, new Set(paths)]))
-  const splits = findSplits(context, unrestricted, after, globs).filter((split) => {
+  const splits = findSplits(context, unrestricted, after).filter((split) => {
     // The nodes activate no change that makes a new split, so one that waits needs no warning of it.
     const isNew = split.paths.some((path) => known.get(split.changeId)?.has(path) !== true)
     if (isNew) return awaited.length === 0
