@@ -32,6 +32,10 @@ await t.test('a key from a node must still have its form and its id', async (t) 
   ]
   for (const edit of edits) {
     const key = { ...keyOf('alice'), ...edit } as PersonKey
-    t.throws(() => decodeEntries([entryOf(key)]), { code: 'BODY_INVALID' }, Object.keys(edit)[0])
+    t.throws(
+      () => decodeEntries([entryOf(key)]),
+      { code: 'BODY_INVALID' },
+      Object.keys(edit).join(),
+    )
   }
 })

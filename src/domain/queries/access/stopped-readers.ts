@@ -140,7 +140,7 @@ function documentsIn(
 
 const scopesIn = (context: ReadContext, body: ProposeBody): readonly Glob[] =>
   documentsIn(context, body)
-    .flatMap(({ kind, value }) => (kind === 'person' && value !== 'deleted' ? value : []))
+    .flatMap(({ kind, value }) => (kind === 'person' ? value : []))
     .flatMap((person) => serviceScopeOf(person) ?? [])
     .map((prefix) => `${prefix}**`)
 

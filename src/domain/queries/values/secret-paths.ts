@@ -7,8 +7,10 @@ import type { SealedProposal } from '../../../core/state-machine/state/sealed-in
 import type { ReadFilter } from '../access/read-filter.js'
 import type { Restricted } from '../views.js'
 
-export interface NamesakeQuery extends Restricted {
+export interface NamesakeQuery {
   readonly path: Path
+  /** Absent if every path is readable. */
+  readonly access?: ReadFilter
 }
 
 const linesInStep = 64
