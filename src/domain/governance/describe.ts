@@ -127,10 +127,9 @@ const describers: {
   autopilot: (edit) => ['Autopilot', describeAutopilot(edit)],
   isolated: (edit) => ['Isolation', describeIsolated(edit)],
   automation: (edit) => ['Cluster', describeAutomation(edit)],
-  featureLevel: ({ before, after = 0 }) =>
-    ofCluster(
-      clause(`its feature level is ${after}${insteadOf(before)}. Older nodes cannot run it`),
-    ),
+  // The earlier level is left out, because the document says 16 in a cluster that was founded at 17 or 18.
+  featureLevel: ({ after = 0 }) =>
+    ofCluster(clause(`its feature level becomes ${after}. Older nodes cannot run it`)),
   auditFrom: ({ before, after = 0 }) =>
     ofCluster(
       clause(`the audit log is kept only from leaf ${after}${insteadOf(before)}`, 'safeguard'),

@@ -80,6 +80,12 @@ await t.test('each kind says what it loses, and marks no tightening', async (t) 
   )
 })
 
+await t.test('a raise names no earlier level, which the document may understate', async (t) => {
+  t.same(lines(describe('/sys/cluster/featureLevel', 16, 19)), [
+    'Cluster: its feature level becomes 19. Older nodes cannot run it.',
+  ])
+})
+
 const path = '/sys/schemas/limits'
 const schemaEdit = (before: unknown, after: unknown) =>
   describe(path, { paths: ['/a'], schema: before }, { paths: ['/a'], schema: after })
