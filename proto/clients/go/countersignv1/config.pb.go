@@ -3244,7 +3244,7 @@ type ServiceRequests struct {
 	// The replicas that counted in the last interval.
 	ReplicasWith    uint32 `protobuf:"varint,5,opt,name=replicas_with,json=replicasWith,proto3" json:"replicas_with,omitempty"`
 	ReplicasWithout uint32 `protobuf:"varint,6,opt,name=replicas_without,json=replicasWithout,proto3" json:"replicas_without,omitempty"`
-	// The replicas with the change and those without it: since `since`, or else over all of `intervals`.
+	// The replicas with the change and those without it: since `since`, or else over the `intervals` since another change was last undone.
 	WithChange    *RequestSummary `protobuf:"bytes,7,opt,name=with_change,json=withChange,proto3" json:"with_change,omitempty"`          // @required
 	WithoutChange *RequestSummary `protobuf:"bytes,8,opt,name=without_change,json=withoutChange,proto3" json:"without_change,omitempty"` // @required
 	// The replicas with the change in the minutes before they took it.

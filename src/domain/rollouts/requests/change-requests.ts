@@ -1,7 +1,7 @@
 /** Follows the requests of one service through one change. */
 import type { Id, Ms } from '../../../core/approval/index.js'
 import { maxOf, pushAll } from '../../../base/lists.js'
-import { HarmTests, type TestedHarm, type HarmSample } from './harm-tests.js'
+import { HarmTests, showsAlready, type TestedHarm, type HarmSample } from './harm-tests.js'
 import { intervalMs, type ReplicaTraffic } from './replica-traffic.js'
 import { meanDoublings, noTraffic, summarise, sumTraffic, type Traffic } from './traffic.js'
 import type { RequestFinding, ServiceRequests } from './types.js'
@@ -36,6 +36,8 @@ export class ChangeRequests {
   readonly #service: string
   /** The past of each replica when it took the change. */
   readonly #pasts = new WeakMap<ReplicaTraffic, Traffic>()
+  /** The last interval of each replica before it took the change, also if that was cold. */
+  readonly #justBefore = new WeakMap<ReplicaTraffic, Traffic | undefined>()
   readonly #pastOfNew: Traffic
   /** That of the other replicas, when the first took the change. */
   #pastOfOthers: Traffic | undefined
@@ -47,10 +49,15 @@ export class ChangeRequests {
   #before = noTraffic
   #isCompared = false
   #harmedSince: Ms | undefined
+  #isHarmOlder = false
+  /** The end of the last interval before the tests began again. */
+  #begunAt: Ms = -Infinity
 
   constructor(service: string, replicas: readonly ReplicaTraffic[]) {
     this.#service = service
     this.#pastOfNew = pastOfNewReplica(replicas)
+    // The change became active during the latest interval.
+    for (const replica of replicas) this.#justBefore.set(replica, replica.seen.previous)
   }
 
   /** `applied` is the percentage of the replicas that the rule wants healthy. */
@@ -58,6 +65,7 @@ export class ChangeRequests {
     const changed = [...groups.with.values()].flat()
     for (const replica of changed)
       if (!this.#pasts.has(replica)) this.#pasts.set(replica, replica.past)
+    for (const replica of groups.without) this.#justBefore.set(replica, replica.seen.latest)
     if (changed.length > 0)
       this.#pastOfOthers ??= sumTraffic(groups.without.map(({ past }) => past))
     const own = changed.flatMap(({ latest }) => latest ?? [])
@@ -70,6 +78,18 @@ export class ChangeRequests {
       this.#intervals.shift()
     this.#test(groups.with, { latest: without, usual: this.#pastOfOthers ?? noTraffic }, applied)
     this.#harmedSince = this.#harm && (this.#harmedSince ?? at - intervalMs)
+    this.#isHarmOlder = this.#showedJustBefore(changed, without)
+  }
+
+  #showedJustBefore(changed: readonly ReplicaTraffic[], others: Traffic): boolean {
+    const harm = this.#harm?.harm
+    if (harm === undefined) return false
+    const samples = changed.flatMap((replica) => {
+      const latest = this.#justBefore.get(replica)
+      const usual = this.#sampleOf(replica, others)?.usual
+      return latest && usual ? { latest, usual } : []
+    })
+    return showsAlready(samples, harm, sumTraffic(this.#shown.map((one) => one.with)))
   }
 
   #test(changed: Groups['with'], others: HarmSample, applied: number): void {
@@ -105,11 +125,11 @@ export class ChangeRequests {
     return this.#tests.harm ?? (ofOne && { ...ofOne, finding: 'doubtful' })
   }
 
-  /** Another change is undone, which may have caused all that was seen so far. */
+  /** Another change is undone, which may have caused all that was seen so far. Until that is known, the stage must not pass. */
   beginAgain(): void {
-    this.#tests = new HarmTests()
+    this.#tests = new HarmTests(this.#harm?.harm)
     this.#testsBySigner.clear()
-    this.#harmedSince = undefined
+    this.#begunAt = this.#intervals.at(-1)?.at ?? -Infinity
   }
 
   /** The change is undone. What it did must not become usual, or it would pass the next time. */
@@ -124,17 +144,28 @@ export class ChangeRequests {
     return this.#harmedSince !== undefined
   }
 
+  /** True if its replicas had the harm already just before they took the change. */
+  get isHarmOlder(): boolean {
+    return this.#isHarmOlder
+  }
+
+  /** The intervals on which the finding rests. */
+  get #shown(): readonly Interval[] {
+    return this.#intervals.filter(({ at }) => at > (this.#harmedSince ?? this.#begunAt))
+  }
+
   get finding(): RequestFinding {
     if (this.#harm !== undefined) return this.#harm.finding
-    const { length } = this.#intervals
+    const shown = this.#shown
+    const { length } = shown
     if (length === 0) return 'warming-up'
-    const requests = this.#intervals.reduce((sum, one) => sum + one.with.requests, 0)
+    const requests = shown.reduce((sum, one) => sum + one.with.requests, 0)
     return this.#isCompared && requests >= requestsPerIntervalMin * length ? 'no-harm' : 'too-few'
   }
 
   get found(): ServiceRequests {
     const since = this.#harmedSince
-    const shown = this.#intervals.filter(({ at }) => at > (since ?? -Infinity))
+    const shown = this.#shown
     return {
       service: this.#service,
       finding: this.finding,

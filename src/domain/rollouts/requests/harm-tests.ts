@@ -7,7 +7,7 @@ import {
   slownessAgainst,
   usualErrorRate,
 } from './evidence.js'
-import { evidenceMax, SequentialTest } from './sequential-test.js'
+import { doubtfulAt, evidenceMax, SequentialTest } from './sequential-test.js'
 import { addTraffic, meanDoublings, noTraffic, sumTraffic, type Traffic } from './traffic.js'
 import type { RequestHarm } from './types.js'
 
@@ -30,6 +30,7 @@ interface Measure {
   readonly badness: (sample: HarmSample) => number
   readonly againstUsual: (samples: readonly HarmSample[], own: HarmSample) => number | undefined
   readonly againstOthers: (own: Traffic, others: Traffic) => number | undefined
+  readonly isHalfAsBad: (one: Traffic, other: Traffic) => boolean
 }
 
 const measures: Readonly<Record<RequestHarm, Measure>> = {
@@ -43,11 +44,13 @@ const measures: Readonly<Record<RequestHarm, Measure>> = {
       return errorsAgainstUsual(latest.errors, latest.requests * usualErrorRate(usual, known))
     },
     againstOthers: errorsAgainstOthers,
+    isHalfAsBad: (one, other) => 2 * errorRateOf(one) >= errorRateOf(other),
   },
   slowness: {
     badness: ({ latest, usual }) => meanDoublings(latest) - meanDoublings(usual),
     againstUsual: (_samples, { latest, usual }) => slownessAgainst(latest, usual),
     againstOthers: slownessAgainst,
+    isHalfAsBad: (one, other) => meanDoublings(one) + 1 >= meanDoublings(other),
   },
 }
 
@@ -66,6 +69,17 @@ function sumSamples(samples: readonly HarmSample[]): HarmSample {
   }
 }
 
+/** True if one interval of these samples shows the harm that `later` has, and at least half as much of it. */
+export function showsAlready(
+  samples: readonly HarmSample[],
+  harm: RequestHarm,
+  later: Traffic,
+): boolean {
+  const { againstUsual, isHalfAsBad } = measures[harm]
+  const own = sumSamples(samples)
+  return (againstUsual(samples, own) ?? 0) >= doubtfulAt && isHalfAsBad(own.latest, later)
+}
+
 export class HarmTests {
   readonly #tests = (['errors', 'slowness'] as const).map((harm) => ({
     harm,
@@ -73,6 +87,12 @@ export class HarmTests {
     others: new SequentialTest(),
     harmless: new SequentialTest(),
   }))
+  #doubted: RequestHarm | undefined
+
+  /** Earlier tests have pointed to the harm `doubted`. It stays doubtful until an interval speaks against it. */
+  constructor(doubted?: RequestHarm) {
+    this.#doubted = doubted
+  }
 
   /**
    * Takes one interval. The `excused` worst samples are left out, as a rule lets some replicas fail. So one bad host, or
@@ -89,6 +109,7 @@ export class HarmTests {
       const own = sumSamples(counted)
       const evidence = againstUsual(counted, own)
       test.usual.add(evidence ?? fading)
+      if (test.harm === this.#doubted && (evidence ?? fading) < 1) this.#doubted = undefined
       test.harmless.add(1 / (evidence ?? 1))
       const alike = onLikeHosts(others.latest, others.usual, own.usual)
       // That a host was worse than others must not count against a change once no others are left.
@@ -114,7 +135,8 @@ export class HarmTests {
       find('harmed', (usual, others) => usual.isSure && others.isSure) ??
       // With few replicas, the comparison with the others takes longer than that with the past.
       find('raised', (usual, others) => usual.isSure && others.chance === 1) ??
-      find('doubtful', (usual) => usual.isSure || usual.isDoubtful)
+      find('doubtful', (usual) => usual.isSure || usual.isDoubtful) ??
+      (this.#doubted && { finding: 'doubtful', harm: this.#doubted })
     )
   }
 }

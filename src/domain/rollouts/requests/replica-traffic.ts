@@ -14,6 +14,8 @@ export class ReplicaTraffic {
   latest: Traffic | undefined
   /** The warm intervals before that one. */
   past = noTraffic
+  /** Its latest interval and the one before it, also if they were cold. */
+  seen: { readonly latest?: Traffic | undefined; readonly previous?: Traffic | undefined } = {}
   /** Requests in a second, also while it is cold. Undefined until an interval has passed. */
   perSecond: number | undefined
   #counted: { readonly traffic: Traffic; readonly at: Ms; readonly countedAt: Ms } | undefined
@@ -26,6 +28,7 @@ export class ReplicaTraffic {
     const added = before && at > before.at ? trafficBetween(before.traffic, traffic) : undefined
     this.#counted = { traffic, at, countedAt }
     this.latest = before && before.countedAt >= coldAt + warmUpMs ? added : undefined
+    this.seen = { latest: added, previous: this.seen.latest }
     if (before === undefined || added === undefined) return
     const perSecond = (1000 * added.requests) / (at - before.at)
     this.perSecond = (2 * (this.perSecond ?? perSecond) + perSecond) / 3

@@ -279,14 +279,20 @@ function sideOf(replica: KnownReplica, reach: Reach): Side {
 
 /**
  * `own` has the changes of one service, the oldest first. Returns those whose replicas surely do worse than before. If
- * that goes with a later change, which some replicas lack, it says nothing about the earlier ones.
+ * that goes with a later change, which some replicas lack, it says nothing about the earlier ones. But it does not go
+ * with a later change if an earlier stage had brought it already.
  */
 function alarmsAmong(own: ReadonlyMap<Hex16, Followed>): ReadonlyMap<Hex16, ServiceRequests> {
   const alarms = new Map<Hex16, ServiceRequests>()
+  let hasSuspectStage = false
   for (const [changeId, { requests, isUndone }] of own) {
     if (isUndone || !requests.pointsToHarm) continue
+    if (hasSuspectStage && requests.isHarmOlder) continue
     const { found } = requests
-    if (found.finding !== 'raised' && found.replicasWithout > 0) alarms.clear()
+    if (found.finding !== 'raised' && found.replicasWithout > 0) {
+      alarms.clear()
+      hasSuspectStage = true
+    }
     if (found.finding !== 'doubtful') alarms.set(changeId, found)
   }
   return alarms

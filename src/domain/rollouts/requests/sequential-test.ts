@@ -5,7 +5,7 @@
  */
 
 const sureAt = 100
-const doubtfulAt = 5
+export const doubtfulAt = 5
 /** Faults come in bursts, which a ratio of likelihoods overrates. With this bound, no two intervals decide alone. */
 export const evidenceMax = 12
 

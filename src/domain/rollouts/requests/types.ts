@@ -31,7 +31,7 @@ export interface ServiceRequests {
   /** The replicas that counted in the last interval. */
   readonly replicasWith: number
   readonly replicasWithout: number
-  /** The two groups since `since`, or else over all of `intervals`. */
+  /** The two groups since `since`, or else over the `intervals` since another change was last undone. */
   readonly with: RequestSummary
   readonly without: RequestSummary
   /** The replicas with the change in the minutes before they took it. */

@@ -237,6 +237,46 @@ await t.test('of two changes on one replica, only the harmful later one is undon
   }
 })
 
+await t.test('a later change is not blamed for harm that its replica had before', async (t) => {
+  for (const harm of [broken, { errorRate: 1 }, { slower: 8 }]) {
+    for (const seconds of [20, 25, 35, 45]) {
+      const { shop, world } = openShop()
+      const changeId = shop.change([0])
+      world.fault = ({ changes }) => (changes.has(changeId) ? harm : {})
+      t.equal(shop.run(seconds), undefined)
+      const innocent = shop.change([0])
+      t.equal(shop.run(120), changeId, `${JSON.stringify(harm)} for ${seconds} s`)
+      t.notOk(shop.rulingOn(innocent)?.failure)
+      shop.rollBack(changeId)
+      t.equal(shop.run(300), undefined)
+      t.match(shop.requestsOn(innocent), { finding: 'no-harm' })
+      t.ok(shop.requestsOn(innocent)!.with.errors < 20, 'it is shown without those errors')
+    }
+  }
+})
+
+await t.test('a milder cold start with an earlier change does not clear a later one', async (t) => {
+  const { shop, world, bad } = openShop()
+  shop.change([0])
+  world.fault = ({ number }) => (number === 0 ? { errorRate: 0.05, slower: 8 } : {})
+  shop.run(20)
+  world.fault = () => ({})
+  const changeId = bad([0])
+  t.equal(shop.run(120), changeId)
+})
+
+await t.test('a stage stays held while the rollback of another change is tried', async (t) => {
+  const { shop, bad } = openShop()
+  const changeId = bad([0])
+  const innocent = shop.change([0])
+  t.equal(shop.run(120), innocent, 'nothing tells them apart, so the later one goes first')
+  const since = shop.requestsOn(changeId)?.since
+  shop.rollBack(innocent)
+  for (let seconds = 0; seconds < 120 && shop.run(2) === undefined; seconds += 2)
+    t.ok(shop.verdicts.requests.isSuspect(changeId))
+  t.match(shop.rulingOn(changeId)?.failure, { requests: { since } })
+})
+
 await t.test('a later change does not hide the harm of an earlier one', async (t) => {
   const { shop, bad } = openShop()
   const changeId = bad([0])
