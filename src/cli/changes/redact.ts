@@ -199,7 +199,8 @@ async function warnOfBackups({ client, output }: Session): Promise<void> {
   const stopped = await findStoppedBackups(await client(), maintenance?.backups ?? [])
   if (stopped === undefined) return
   const { text, group, hasGroup, people } = stopped
-  const names = people.length === 0 ? 'NAME' : people.join(' ')
+  // The services that make backups are no auditors, so a new group needs a human too.
+  const names = [...(hasGroup ? [] : ['PERSON']), ...people].join(' ')
   const add = `countersign person groups ${names} --${hasGroup ? 'join' : 'create'} ${group}`
   output.warn(escapeLine(`${text} First run: ${add}`))
 }

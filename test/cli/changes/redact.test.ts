@@ -37,7 +37,7 @@ await t.test('without the group auditors, it says that nobody could read it', as
   await countersign('withdraw', id, '--as=alice')
   t.match(
     (await typed(redacting(id), ['n'])).stderr,
-    /auditors does not exist, so nobody .* export evidence.*person groups NAME --create auditors/,
+    /auditors does not exist, so nobody .* export evidence.*person groups PERSON --create auditors/,
   )
 })
 

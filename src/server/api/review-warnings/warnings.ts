@@ -114,7 +114,7 @@ function warnOfRollout({ explanation }: PreviewView): readonly string[] {
     const changeId = details?.['replaceable']
     if (typeof changeId !== 'string') return []
     const id = shortId(changeId)
-    return `This change will wait for the rollout of change ${id}, and goes stale if that is rolled back. To take its place instead, propose it with --replace ${id}`
+    return `This change will wait for the rollout of change ${id}, and goes stale if that is rolled back. To take its place instead, give --replace ${id} to \`propose\` or \`revise\`.`
   })
 }
 
