@@ -21,6 +21,7 @@ import {
   lowRiskGlobs,
   mayReach,
   ordinaryPaths,
+  stagingPaths,
   proposesSettings,
   type InitSettings,
   type RuleSettings,
@@ -89,6 +90,7 @@ function configRules(settings: RuleSettings, nodes: number): object[] {
     { ...rule('config', paths, approvals), ...fields(hasStages(settings)) },
     { ...rule('low-risk', lowRisk, 1), ...fields(false) },
     { id: 'no-rollback', paths: guarded, ...noRollbackFields },
+    { ...rule('staging', stagingPaths(settings), approvals), ...fields(false) },
   ].filter((each) => each.paths.length > 0)
 }
 

@@ -162,6 +162,11 @@ export function ordinaryPaths({ paths, lowRisk }: RuleSettings): readonly string
   return paths.filter((glob) => !lowRisk.includes(glob))
 }
 
+/** Founders who name no paths of their own get staging too, with the usual approvals and without stages. */
+export function stagingPaths({ paths, lowRisk }: RuleSettings): readonly string[] {
+  return lowRisk.length === 0 && paths.join() === defaults.paths.join() ? ['/staging/**'] : []
+}
+
 /** Unless the founders say otherwise, a cluster gets the rule wherever it can have one. */
 export function hasEmergencies(rules: RuleSettings): boolean {
   return rules.emergencies ?? ordinaryPaths(rules).length > 0

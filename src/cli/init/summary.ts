@@ -19,6 +19,7 @@ import {
   isPrivate,
   lowRiskGlobs,
   ordinaryPaths,
+  stagingPaths,
   proposesSettings,
   type FounderSetting,
   type InitSettings,
@@ -102,6 +103,7 @@ function ruleLines(rules: RuleSettings): string[] {
     hasStages(rules) && '  it reaches 10 % of the replicas for 5m, and then all of them',
     hasEmergencies(rules) && emergency,
     lowRisk.length > 0 && `${lowRisk.join(' ')}  1 approval, not counting the author`,
+    ...stagingPaths(rules).map((glob) => `${glob}  ${others}`),
     'for 15m, one person can roll such a change back',
     '  the nodes do so if replicas fail with it',
     pipelines &&

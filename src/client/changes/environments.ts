@@ -83,7 +83,7 @@ export function environmentsOf(governed: Policies, place: string): PromotionEnvi
     throw badInput(
       `No rule promotes values to or from ${place}.`,
       known.length === 0
-        ? 'Add `promote` to a rule: docs/guides/rollouts.md#promote-a-change.'
+        ? 'Add `promote` to a rule: docs/guides/rollouts.md#require-promotion.'
         : `Rules promote from ${known.join(', ')}. A prefix ends with a slash.`,
     )
   }

@@ -6,9 +6,11 @@ import { isFolderGlob } from './service-scope.js'
  * state machine asks this too, so its answers may not change.
  */
 export function usualPromotionOf(rules: readonly Rule[]): Rule | undefined {
+  const has = (name: string): boolean => rules.some(({ id }) => id === name)
+  const staging = has('low-risk') ? 'low-risk' : 'staging'
   // The example cluster has another name for its rule of production.
-  const production = rules.some(({ id }) => id === 'config') ? 'config' : 'prod-default'
-  const [from, to] = ['low-risk', production].map((name) => {
+  const production = has('config') ? 'config' : 'prod-default'
+  const [from, to] = [staging, production].map((name) => {
     const [glob = '', ...others] = rules.flatMap(({ id, paths }) => (id === name ? paths : []))
     return others.length === 0 && isFolderGlob(glob) ? glob.slice(0, -2) : undefined
   })

@@ -3,6 +3,7 @@ import {
   asksForStages,
   deploymentsPrefix,
   globsOverlap,
+  usualPromotionOf,
   type Line,
   type NamedPolicy,
   type Rule,
@@ -14,7 +15,7 @@ import { covers, guardedGlobs, parsed, rulesOver } from './missing-defaults.js'
 export interface SafeRollouts {
   /** The globs under which failing replicas undo nothing. */
   readonly unwatched: readonly string[]
-  /** The globs whose changes reach all replicas at once, other than the low-risk ones. */
+  /** The globs whose changes reach all replicas at once, other than those of staging and the low-risk ones. */
   readonly unstaged: readonly string[]
   /** The policies that must be edited, as they are afterwards. */
   readonly policies: readonly NamedPolicy[]
@@ -45,10 +46,10 @@ export function planSafeRollouts(
           .filter((glob) => !areEnough(rulesOver(rules, glob)))
   const unwatchedOf = (rule: Rule): string[] =>
     reaches(rule, spared) && !namesDetectors(rule) ? [] : lacking(rule, letNodesRollBack)
+  const staging = usualPromotionOf(rules)?.promote?.from
+  const atOnce = [...spared, ...lowRisk, ...(staging === undefined ? [] : [`${staging}**`])]
   const unstagedOf = (rule: Rule): string[] =>
-    reaches(rule, [...spared, ...lowRisk])
-      ? []
-      : lacking(rule, (covering) => covering.some(asksForStages))
+    reaches(rule, atOnce) ? [] : lacking(rule, (covering) => covering.some(asksForStages))
   const unwatched = [...new Set(rules.flatMap(unwatchedOf))]
 
   const withDefaults = (rule: Rule): Rule => {

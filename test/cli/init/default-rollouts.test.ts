@@ -57,6 +57,7 @@ await t.test('init says which safe defaults a cluster lacks', async (t) => {
   for (const options of [
     '--example',
     '--example --stages',
+    people,
     `${people} --path /**`,
     `${people} --low-risk /staging/** --pipelines --emergencies --stages`,
   ]) {
@@ -69,6 +70,29 @@ await t.test('the summary says that failing replicas undo a change', async (t) =
   await init(`${people} --low-risk /test/**`)
   const { genesis } = await readClusterDirectory(directory)
   t.match(briefGenesisLines(genesis).join('\n'), /fail with it\n/)
+})
+
+await t.test('without an option, staging takes changes and can be promoted', async (t) => {
+  const { directory, client, as } = await found(t, people)
+  const { genesis } = await readClusterDirectory(directory)
+  t.match(briefGenesisLines(genesis).join('\n'), '/staging/**  2 approvals')
+  const proposed = await as('alice', 'propose --title x --set /staging/shop/pool=20')
+  const id = String(proposed.result['changeId'])
+  t.match(await as('bob', `approve ${id}`), { result: { state: 'OPEN' } })
+  t.match(await as('carol', `approve ${id}`), { result: { state: 'ACTIVE' } })
+  t.match((await client.get('/staging/shop/pool')).value.content, { value: 20 })
+  const promoted = await as('alice', `propose --promote ${id}`)
+  const { value } = await client.getChange(String(promoted.result['changeId']))
+  t.strictSame(value.paths, ['/prod/shop/pool'])
+  t.match(await as('alice', 'propose --title x --set /prod/shop/other=1'), { ok: true })
+  t.match(await as('alice', 'propose --safe-defaults'), { error: { message: 'safe defaults already' } })
+})
+
+await t.test('founders who name their own paths get no rule for staging', async (t) => {
+  const { as } = await found(t, `${people} --path /live/**`)
+  t.match(await as('alice', 'propose --title x --set /staging/a=1'), {
+    error: { code: 'AUTHOR_NOT_ALLOWED' },
+  })
 })
 
 const noGrant = { error: { code: 'NO_GRANT' } }

@@ -6,6 +6,9 @@ const cases: readonly (readonly [globs: Record<string, string>, to: string | und
   [{ ...staging, config: '/live/**' }, '/live/'],
   [{ ...staging, 'prod-default': '/prod/**' }, '/prod/'],
   [{ ...staging, config: '/live/**', 'prod-default': '/prod/**' }, '/live/'],
+  [{ staging: '/staging/**', config: '/prod/**' }, '/prod/'],
+  [{ staging: '/staging/*/a', config: '/prod/**' }, undefined],
+  [{ ...staging, staging: '/staging/*/a', config: '/prod/**' }, '/prod/'],
   [{ 'prod-default': '/prod/**' }, undefined],
 ]
 
