@@ -4,7 +4,7 @@ import path from 'node:path'
 import type { CountersignError } from '../base/errors.js'
 import { badInput, usage } from '../base/failures.js'
 import type { CliEnvironment } from './environment.js'
-import { hasCluster, knownClusters, type KnownCluster } from './known-clusters.js'
+import { clusterIdIn, hasCluster, knownClusters, type KnownCluster } from './known-clusters.js'
 import type { SharedOptions } from './shared-options.js'
 import { shellWord } from './terminal-text.js'
 
@@ -51,7 +51,11 @@ export function findCluster(
   }
   const { COUNTERSIGN_DIR: ownDir = '', COUNTERSIGN_CLUSTER: ownName = '' } = place.variables
   if (dir !== undefined) return at(dir, '--dir')
-  if (cluster !== undefined) return at(folderNamed(known, cluster), '--cluster')
+  if (cluster !== undefined)
+    return at(
+      folderNamed(known, cluster, () => usualFolder(place, known)),
+      '--cluster',
+    )
   if (ownDir !== '') return at(ownDir, '$COUNTERSIGN_DIR')
   if (ownName !== '' && use !== 'new')
     return at(folderNamed(known, ownName), '$COUNTERSIGN_CLUSTER')
@@ -68,15 +72,43 @@ export function findCluster(
     : { ...here, problem: several(known) }
 }
 
-function folderNamed(known: readonly KnownCluster[], name: string): string {
-  const found = known.find((each) => each.name === name)
-  if (found !== undefined) return found.folder
+/**
+ * `word` is a name in the list, or the start of a cluster's id. `usual` decides where the list has no folder of that
+ * cluster, or several.
+ */
+function folderNamed(
+  known: readonly KnownCluster[],
+  word: string,
+  usual?: () => string | undefined,
+): string {
+  const isId = /^[0-9a-f]{8,64}$/.test(word)
+  const hasId = (folder: string): boolean => isId && clusterIdIn(folder)?.startsWith(word) === true
+  const fitting = known.filter(({ name, folder }) => name === word || hasId(folder))
+  const [only, ...others] = fitting
+  if (only !== undefined && others.length === 0) return only.folder
+  const folder = isId ? usual?.() : undefined
+  if (folder !== undefined && hasId(folder)) {
+    if (fitting.every((each) => clusterIdIn(each.folder) === clusterIdIn(folder))) return folder
+  }
+  if (only !== undefined) {
+    throw badInput(
+      `"${word}" fits several of your clusters: ${namesOf(fitting)}.`,
+      'Give --cluster one of these names, or name the folder with --dir.',
+    )
+  }
   throw badInput(
-    `You have no cluster named "${name}".`,
+    isId ? `You have no cluster with the id ${word}.` : `You have no cluster named "${word}".`,
     known.length === 0
       ? '`countersign join` and `countersign init` add a cluster to your list. For any other folder, use --dir.'
       : `Your clusters are ${namesOf(known)}.`,
   )
+}
+
+/** Returns the folder that a command without options would use. */
+function usualFolder(place: Place, known: readonly KnownCluster[]): string | undefined {
+  const { COUNTERSIGN_DIR: dir = '', COUNTERSIGN_CLUSTER: name = '' } = place.variables
+  if (dir === '' && name !== '') return known.find((each) => each.name === name)?.folder
+  return findCluster(place, {}, 'search').directory
 }
 
 /** Like git's ceiling, $COUNTERSIGN_CEILING keeps a script in a subfolder away from the cluster above it. */

@@ -4,6 +4,8 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { shellWord } from '../base/shell-word.js'
+import { shortId } from '../base/short-id.js'
 import type { CliEnvironment } from './environment.js'
 import type { Output } from './output.js'
 
@@ -101,6 +103,21 @@ export function rememberAndWarn(
 
 export function hasCluster(folder: string): boolean {
   return existsSync(path.join(folder, 'cluster.json'))
+}
+
+/** Returns undefined if the folder has no cluster, or its file is damaged. */
+export function clusterIdIn(folder: string): string | undefined {
+  const { clusterId } = fieldsOf(path.join(folder, 'cluster.json'))
+  return typeof clusterId === 'string' && /^[0-9a-f]{64}$/.test(clusterId) ? clusterId : undefined
+}
+
+/**
+ * Returns the option for a printed command, which people pass on. It has the id, because a name depends on the order in
+ * which each person has joined: even one that is unique here can mean another cluster in a colleague's list.
+ */
+export function optionForCluster({ name, folder }: KnownCluster): string {
+  const id = clusterIdIn(folder)
+  return `--cluster ${id === undefined ? shellWord(name) : shortId(id)}`
 }
 
 /** The name comes from somebody else's genesis, so only characters that are safe in a file name are kept. */

@@ -24,7 +24,7 @@ export interface Output {
   /** Colours for remarks on stderr. */
   readonly remarkStyle: Style
   readonly columns: number
-  /** Returns the option that printed commands get, such as `--cluster eu`, or nothing. */
+  /** Returns the option that printed commands get, such as `--cluster 3f2a91bc`, or nothing. */
   readonly clusterOption: () => string
   /** Prints the result: once per command, or once per event of a stream. `lines` must already be escaped. */
   result(value: object, lines: () => Lines): void

@@ -1,6 +1,6 @@
 /**
  * Makes the commands that are printed name their cluster. Advice is worded in hundreds of places, and by the nodes, which
- * cannot know a user's names for clusters. So it is completed on its way out.
+ * cannot know whether a user has several clusters. So it is completed on its way out.
  */
 import { markValues } from './layout/fit-lines.js'
 import { withoutColours } from './layout/width.js'
@@ -16,7 +16,7 @@ const runElsewhere = new RegExp(
 /** A command begins a line, a clause or a piece of code. */
 const lead = /(^ *|^ *\d\. |: +|[`(]|\b(run|then|or|with) )$/
 
-/** `option` returns `--cluster NAME`, or nothing. It is called only if there is a command. Values stay as they are. */
+/** `option` returns `--cluster ID`, or nothing. It is called only if there is a command. Values stay as they are. */
 export function nameCluster(texts: readonly string[], option: () => string): readonly string[] {
   if (!texts.some((text) => text.includes('countersign '))) return texts
   const named = option()

@@ -15,7 +15,7 @@ import { escapeLine, shellWord } from './terminal-text.js'
 import { cancelled, usage } from '../base/failures.js'
 import { DryRunEnd, takesDryRun, type DryRun } from './dry-run.js'
 import { findCluster, type FolderUse, type FoundCluster } from './find-cluster.js'
-import { knownClusters } from './known-clusters.js'
+import { knownClusters, optionForCluster } from './known-clusters.js'
 import type { LearnTime, NodeNews } from './node-news.js'
 import { createOutput, type Output } from './output.js'
 import type { OwnKey } from './people/own-key.js'
@@ -261,10 +261,12 @@ export function createSession(
 
   /** A command that has not looked for its cluster, or creates one, prints nothing about the one that would be found. */
   function clusterOption(): string {
-    if (found?.listed === undefined || (folder === 'new' && options.cluster === undefined))
-      return ''
-    const isNeeded = options.cluster !== undefined || knownClusters(environment).length > 1
-    return isNeeded ? `--cluster ${shellWord(found.listed.name)}` : ''
+    if (found === undefined) return ''
+    const { listed, directory } = found
+    if (options.cluster !== undefined)
+      return optionForCluster({ name: options.cluster, folder: directory })
+    if (listed === undefined || folder === 'new') return ''
+    return knownClusters(environment).length > 1 ? optionForCluster(listed) : ''
   }
 
   // Imported lazily, because help and completion need neither documents nor signatures.

@@ -32,7 +32,7 @@ export function addSharedOptions(program: Command): void {
     .addOption(
       new Option(
         '--cluster <cluster>',
-        'name of a cluster that you have joined or created (default: $COUNTERSIGN_CLUSTER, or your only one)',
+        'name or id of a cluster that you have joined or created (default: $COUNTERSIGN_CLUSTER, or your only one)',
       ).conflicts('dir'),
     )
     .option('--as <person>', 'who signs (default: $COUNTERSIGN_AS, or the owner of the only key)')

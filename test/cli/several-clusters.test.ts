@@ -1,6 +1,6 @@
 // @integration
 /** A person who has joined the clusters eu and us. */
-import { readFile, writeFile } from 'node:fs/promises'
+import { cp, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../src/base/errors.js'
@@ -14,11 +14,16 @@ async function twoClusters(t: Test) {
   const workingDirectory = t.testdir()
   const environment = { HOME: workingDirectory }
   const clients = new Map<string, CountersignClient>()
+  const ids: Record<string, string> = {}
   const addresses = { eu: '127.0.0.1:1', us: '127.0.0.2:1' }
   for (const [name, client] of Object.entries(addresses)) {
     await run(['init', '--example', '--dir', name], { workingDirectory })
     const file = path.join(workingDirectory, name, 'cluster.json')
-    const cluster = JSON.parse(await readFile(file, 'utf8')) as { nodes: readonly object[] }
+    const cluster = JSON.parse(await readFile(file, 'utf8')) as {
+      clusterId: string
+      nodes: readonly object[]
+    }
+    ids[name] = cluster.clusterId.slice(0, 8)
     const nodes = cluster.nodes.slice(0, 1).map((node) => ({ ...node, client }))
     await writeFile(file, JSON.stringify({ ...cluster, nodes }))
     rememberCluster({ variables: environment, workingDirectory }, name, name, 'alice')
@@ -28,6 +33,7 @@ async function twoClusters(t: Test) {
     run(line.split(' '), { workingDirectory, environment, clients, ...more })
   return {
     cs,
+    ids,
     workingDirectory,
     async carry(cluster: string, line: string): Promise<void> {
       const { result } = (await cs(`${line} --cluster ${cluster} --yes --json`)).json
@@ -64,12 +70,12 @@ await t.test('only commands for this cluster get its name', (t) => {
 })
 
 await t.test('printed commands work as they stand, and the inbox shows all', async (t) => {
-  const { cs, stop, workingDirectory } = await twoClusters(t)
+  const { cs, ids, stop, workingDirectory } = await twoClusters(t)
   const proposed = await cs('propose --title Raise --set /prod/shop/pool=2 --yes', {
     environment: { HOME: workingDirectory, COUNTERSIGN_CLUSTER: 'us' },
   })
   const [, approve = ''] =
-    /countersign (--cluster us approve \w+)/.exec(proposed.stdout + proposed.stderr) ?? []
+    /countersign (--cluster \w+ approve \w+)/.exec(proposed.stdout + proposed.stderr) ?? []
   t.match(await cs('inbox --as bob'), {
     exit: 0,
     stdout: /^Cluster us\nCHANGE .*\n.*Raise/,
@@ -82,13 +88,62 @@ await t.test('printed commands work as they stand, and the inbox shows all', asy
     ],
   })
   t.match((await cs('inbox --as bob --cluster us --json')).json.result, { count: 1 })
-  t.match(await cs('inbox --as nobody --cluster eu'), { stderr: 'countersign --cluster eu people' })
+  t.match(await cs('inbox --as nobody --cluster eu'), {
+    stderr: `countersign --cluster ${ids['eu']} people`,
+  })
   stop('eu')
   t.match(await cs('inbox --as bob'), {
     stdout: /Raise/,
     stderr: /failed in eu\. It succeeded in us/,
   })
   t.equal((await cs(`${approve} --as bob --yes`)).exit, 0)
+})
+
+await t.test('a printed command means one cluster, in whichever order people joined', async (t) => {
+  const { cs, workingDirectory } = await twoClusters(t)
+  const joining = (person: string, ...folders: string[]) => {
+    const environment = { HOME: path.join(workingDirectory, person) }
+    for (const folder of folders)
+      rememberCluster({ variables: environment, workingDirectory }, 'production', folder, person)
+    return { environment }
+  }
+  const alice = joining('alice', 'eu', 'us')
+  const bob = joining('bob', 'us', 'eu')
+  for (const name of ['production', 'production-2']) {
+    const line = `propose --title For-${name} --set /prod/shop/pool=2 --yes --cluster ${name}`
+    const { stdout, stderr } = await cs(line, alice)
+    const [, approve = ''] = /countersign (--cluster \S+ approve \w+)/.exec(stdout + stderr) ?? []
+    t.match(await cs(`${approve} --yes`, bob), { exit: 0, stderr: `For-${name}` })
+    t.match(await cs(`${approve} --yes`, joining(`none-${name}`)), {
+      stderr: 'You have no cluster',
+    })
+  }
+})
+
+await t.test('an id finds a folder that is not listed, and never picks one of two', async (t) => {
+  const { cs, ids, workingDirectory } = await twoClusters(t)
+  const place = { variables: { HOME: workingDirectory }, workingDirectory }
+  const { eu = '', us = '' } = ids
+  const folderOf = async (id: string, environment: Record<string, string> = place.variables) => {
+    const { json } = await cs(`whoami --as bob --cluster ${id} --json`, { environment })
+    if (!json.ok) return json.error.message
+    return path.basename((json.result['cluster'] as { directory: string }).directory)
+  }
+  t.equal(await folderOf(eu, { COUNTERSIGN_DIR: 'eu' }), 'eu')
+  t.match(await folderOf(us, { COUNTERSIGN_DIR: 'eu' }), 'You have no cluster')
+  t.match(await folderOf(eu.slice(0, 7)), 'You have no cluster')
+  t.equal(await folderOf(eu, { ...place.variables, COUNTERSIGN_CLUSTER: 'gone' }), 'eu')
+
+  const copy = path.join(workingDirectory, 'copy')
+  await cp(path.join(workingDirectory, 'eu'), copy, { recursive: true })
+  rememberCluster(place, 'copy', copy)
+  t.match(await folderOf(eu), 'fits several of your clusters: copy, eu.')
+  t.equal(await folderOf(eu, { ...place.variables, COUNTERSIGN_CLUSTER: 'copy' }), 'copy')
+
+  const namesake = path.join(workingDirectory, 'namesake')
+  await cp(copy, namesake, { recursive: true })
+  rememberCluster(place, us, namesake)
+  t.match(await folderOf(us), 'fits several', 'a name does not hide the id of another')
 })
 
 await t.test('a kill switch is used in each cluster, and each is reported', async (t) => {
@@ -126,7 +181,9 @@ await t.test('a removal names the clusters that the person is still in', async (
     await team.carry(cluster, `person add erin --key-file erin-${cluster}.key-request.json`)
   }
   t.match(await cs('person remove erin --cluster eu --yes'), {
-    stderr: /erin is still a member of us\..*: countersign person remove erin --cluster us\n/,
+    stderr: new RegExp(
+      `erin is still a member of us\\..*: countersign person remove erin --cluster ${team.ids['us']}\n`,
+    ),
   })
   await team.carry('us', 'person remove erin')
   t.match(await cs('person remove erin --cluster us --yes'), { stderr: /still a member of eu/ })

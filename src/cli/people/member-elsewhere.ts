@@ -4,10 +4,10 @@ import { definedFields } from '../../base/defined-fields.js'
 import { readGovernance } from '../../client/changes/governed-documents.js'
 import { inEachCluster } from '../each-cluster.js'
 import { explain } from '../failure-text.js'
-import { knownClusters, type KnownCluster } from '../known-clusters.js'
+import { knownClusters, optionForCluster, type KnownCluster } from '../known-clusters.js'
 import type { Session } from '../session.js'
 import type { SharedOptions } from '../shared-options.js'
-import { escapeLine, escapeSentence, shellWord } from '../terminal-text.js'
+import { escapeLine, escapeSentence } from '../terminal-text.js'
 import { personName } from './find-person.js'
 
 interface OtherCluster {
@@ -39,15 +39,16 @@ export async function findMemberElsewhere(
     optionsFor,
   )
   return {
-    lines: outcomes.flatMap((outcome) => {
+    lines: outcomes.flatMap((outcome, at) => {
       const cluster = escapeLine(outcome.cluster)
       if (!outcome.ok) {
         const why = escapeSentence(explain(outcome.error).message)
         return `It is not known whether ${person.id} is a member of ${cluster}. ${why}`
       }
+      const option = escapeLine(optionForCluster(others[at] as KnownCluster))
       return outcome.result.map(
         (one) =>
-          `${escapeLine(personName(one))} is still a member of ${cluster}. If that is the same person: countersign person remove ${one.id} --cluster ${shellWord(cluster)}`,
+          `${escapeLine(personName(one))} is still a member of ${cluster}. If that is the same person: countersign person remove ${one.id} ${option}`,
       )
     }),
     json: outcomes.map((one) => ({
