@@ -92,6 +92,7 @@ export function define(command: Command, open: OpenSession): void {
     const services = await readServicesStatus(session, {
       clusterId: known[0]?.clusterId ?? '',
       incidents: ongoingIncidents,
+      notes: verdict.notes,
       approvals,
       hasLeader,
     })

@@ -46,6 +46,8 @@ export interface TroubleQuery extends Pick<TroubleCircumstances, 'person' | 'has
   readonly services: ServiceList | undefined
   readonly incidents: readonly OngoingIncident[]
   readonly approvals: readonly StandingView[]
+  /** Those of the cluster's verdict. They say whose keys are refused. */
+  readonly notes?: readonly { readonly kind: string; readonly person?: Id }[] | undefined
 }
 
 /** Each service and each change makes a node look at all its replicas. */
@@ -128,11 +130,20 @@ class Reading {
     return {
       service,
       worstUnit,
+      isKeyRefused: this.#isKeyRefused(worstUnit),
       events,
       changes: found.filter((one) => one !== undefined),
       unread: ids.filter((_id, at) => found[at] === undefined),
       ...switches,
     }
+  }
+
+  #isKeyRefused(replica: ServiceReplica | undefined): boolean {
+    const { notes = [] } = this.#query
+    return (
+      replica?.state === 'silent' &&
+      notes.some(({ kind, person }) => kind === 'reader-locked-out' && person === replica.person)
+    )
   }
 
   /** Adds the service's own changes that the verdicts on these name. The verdict on another's is not about its replicas. */

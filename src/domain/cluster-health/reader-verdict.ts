@@ -9,6 +9,8 @@ export interface HealthReason {
   readonly text: string
   /** The facts behind it, and the next step. */
   readonly detail: string
+  /** Whose key is refused. Only `reader-locked-out` has it. */
+  readonly person?: string
 }
 
 /** A fault makes the cluster degraded. Any other concern is a note. */
@@ -63,7 +65,13 @@ export function describeReaders(
             detail: 'They are named once those above are dealt with.',
           }
         const [what, detail] = explain(one)
-        return { kind, text: `${readerName(one)} ${what}.`, detail: whereOf(one) + detail }
+        const { person } = one
+        return {
+          kind,
+          text: `${readerName(one)} ${what}.`,
+          detail: whereOf(one) + detail,
+          ...(one.kind === 'locked-out' && person !== undefined && { person }),
+        }
       })
   return { fault: describe('fault'), suspicion: describe('suspicion') }
 }

@@ -31,10 +31,13 @@ export const recentHours = 24
 const reasonLengthMax = 160
 const laterEventsMax = 2
 
+const refusedKeyAdvice =
+  'Replicas with a refused key cannot report, and may still be serving their last values. Restart them with a valid key. See docs/guides/people.md#replace-a-key-folder'
+
 const isFirst = ({ kind }: TroubleStep): boolean => kind === 'inspect'
 
 export function explainTrouble(facts: TroubleFacts, circumstances: TroubleCircumstances): Trouble {
-  const { service, changes } = facts
+  const { service, changes, isKeyRefused = false } = facts
   const { person, nowMs } = circumstances
   const { steps, obstacles } = findSteps(facts, circumstances)
   const who = person === undefined ? 'one person' : escapeLine(person)
@@ -52,7 +55,7 @@ export function explainTrouble(facts: TroubleFacts, circumstances: TroubleCircum
       lines: [],
     },
   ]
-  const response = changes.flatMap((one) => responseLines(one, circumstances))
+  const response = changes.flatMap((one) => responseLines(one, circumstances, facts))
   const sections: readonly TroubleSection[] = [
     { kind: 'changed', title: 'What changed', steps: [], lines: changedLines(facts, nowMs) },
     { kind: 'response', title: 'What Countersign did', steps: [], lines: response },
@@ -74,8 +77,8 @@ export function explainTrouble(facts: TroubleFacts, circumstances: TroubleCircum
       },
     }),
     changeIds: changes.map(({ change }) => change.changeId),
-    headline: headlineOf(service),
-    symptoms: symptomsOf(facts, nowMs),
+    headline: headlineOf(service) + (isKeyRefused ? ', and its key is refused' : ''),
+    symptoms: [...(isKeyRefused ? [refusedKeyAdvice] : []), ...symptomsOf(facts, nowMs)],
     sections: sections.filter((one) => one.steps.length + one.lines.length > 0),
   }
 }
@@ -127,9 +130,9 @@ function changedLines(facts: TroubleFacts, nowMs: number): readonly Phrase[] {
       : []),
   ]
   if (lines.length > 0) return lines
-  return [
-    `No change to its settings was found in the last ${recentHours} hours. Look at its hosts, its deployments and the services that it calls.`,
-  ]
+  const none = `No change to its settings was found in the last ${recentHours} hours.`
+  if (facts.isKeyRefused === true) return [none]
+  return [`${none} Look at its hosts, its deployments and the services that it calls.`]
 }
 
 function changeLine(

@@ -13,17 +13,20 @@ import type { ChangeView } from '../queries/index.js'
 import { isExplainedByReplicas, nextStepTexts } from '../rollouts/words/index.js'
 import { triggerText } from '../incidents/words/index.js'
 import { obstacleText } from '../changes/index.js'
-import type { TroubleChangeFacts, TroubleCircumstances } from './types.js'
+import type { TroubleChangeFacts, TroubleCircumstances, TroubleFacts } from './types.js'
 
 export function responseLines(
   facts: TroubleChangeFacts,
   circumstances: TroubleCircumstances,
+  { isKeyRefused = false }: Pick<TroubleFacts, 'isKeyRefused'>,
 ): readonly Phrase[] {
   const { change, adoption } = facts
   const outcome =
     change.state === 'ACTIVE'
       ? [keptLine(facts, circumstances), ...rolloutLines(facts)]
       : [undoneLine(facts, circumstances)]
+  // That verdict knows only that replicas are silent, and sends people to their hosts.
+  if (isKeyRefused && adoption?.verdict?.kind === 'few') return outcome
   const offered = (adoption?.verdict?.stepTexts ?? []).map(escapeLine)
   return [...outcome, ...nextStepTexts(adoption).filter((text) => !offered.includes(text))]
 }

@@ -48,6 +48,8 @@ export interface TroubleFacts {
   /** Undefined for an incident whose change is not read by exactly one known service. */
   readonly service: NamedCell | undefined
   readonly worstUnit: ServiceReplica | undefined
+  /** True if that replica is silent, and the nodes keep refusing a key of its service. */
+  readonly isKeyRefused?: boolean
   /** Newest first. Undefined if they could not be read. */
   readonly events: readonly RecentEvent[] | undefined
   /** The latest change, those with an incident, and those that roll out. */

@@ -39,6 +39,7 @@ export function Troubles({ status, services }: TroubleProps) {
         clusterId: status.cluster.id,
         services,
         incidents: status.ongoingIncidents,
+        notes: status.verdict.notes,
         approvals: standing.kind === 'ready' ? standing.value.approvals : [],
         person: signer?.person,
         hasLeader: status.verdict.state !== 'unavailable',

@@ -3,6 +3,7 @@ import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { atOnce } from '../../../src/base/steps.js'
 import { readTrouble, type TroubleSource } from '../../../src/client/changes/index.js'
+import { describeReaders } from '../../../src/domain/cluster-health/reader-verdict.js'
 import { plainText } from '../../../src/domain/wording/index.js'
 import type { OngoingIncident } from '../../../src/domain/queries/index.js'
 import { adoption, straggler } from '../../support/adoptions.js'
@@ -164,6 +165,45 @@ await t.test('a unit that is silent since a rolled-back change is to be started'
   const before = await silentSince(at - 1)
   t.notMatch(before.text, 'Start it again')
   t.same(before.alone, ['rollback', 'pause'])
+})
+
+await t.test('silent replicas whose key is refused are not blamed on their hosts', async (t) => {
+  const scene = shop()
+  const nextSteps = ['Look at their hosts.']
+  const verdict = { kind: 'few', steps: ['inspect'], suspects: [], stepTexts: [] } as const
+  const told = async (person: string, kind: 'silent' | 'failing', hasChange = true) => {
+    const { index: revision, now } = scene.harness
+    const problem = { kind, revision, since: now, why: 'no' }
+    scene.units = []
+    scene.start('shop-1', { person: 'shop', problem })
+    const [trouble] = await readTrouble(
+      {
+        ...sourceOf(scene),
+        adoption: async () => adoption(1, [], { nextSteps, verdict }),
+        ...(!hasChange && { events: async () => [] }),
+      },
+      {
+        clusterId: scene.reads.status().clusterId,
+        services: scene.list(),
+        incidents: [],
+        approvals: [],
+        notes: describeReaders([{ kind: 'locked-out', person }]).suspicion,
+        person: 'dave',
+        hasLeader: true,
+        nowMs: now,
+      },
+    )
+    const { headline, symptoms, sections } = trouble!
+    const lines = [headline, ...symptoms, ...sections.flatMap((section) => section.lines)]
+    return lines.map(plainText).join('\n')
+  }
+  for (const hasChange of [true, false]) {
+    const text = await told('shop', 'silent', hasChange)
+    t.match(text, /^.* silent, and its key is refused\n.*Restart them with a valid key/)
+    t.notMatch(text, 'hosts')
+    t.match(await told('mail', 'silent', hasChange), /^(?![^]*key is refused)[^]*hosts/)
+  }
+  t.notMatch(await told('shop', 'failing'), 'key is refused', 'a reported failure comes first')
 })
 
 await t.test('reasons of nodes and units are shown as given, and stay text', async (t) => {
