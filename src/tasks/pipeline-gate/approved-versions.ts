@@ -29,6 +29,8 @@ export interface ApprovedVersion extends Contender {
   readonly changeId: Hex16
   /** The change that that one follows. */
   readonly first: Hex16 | undefined
+  /** What `deployments revoke` takes. A release has none. */
+  readonly digest: string | undefined
   /** Ends a sentence. It is not escaped. */
   readonly where: string
 }
@@ -97,7 +99,8 @@ export class ApprovedVersions {
     if (content.kind !== 'value') return undefined
     const stored = buildIn(content.value)
     const found = await this.#findApproval(write, stored).catch(ignoring('NOT_A_READER'))
-    if (found === undefined) return withoutChange(write, stored)
+    const digest = approvedBy(write)?.digest
+    if (found === undefined) return { ...withoutChange(write, stored), digest }
     const { approving, asked } = found
     const { change } = approving
     // The approval of a release's image has no commit of its own.
@@ -108,6 +111,7 @@ export class ApprovedVersions {
       revision: change.activatedIndex ?? modRevision,
       changeId: change.changeId,
       first: candidateOf(approving).first,
+      digest,
       where: `in change ${shortId(change.changeId)}: "${change.title}"`,
     }
   }
@@ -139,7 +143,10 @@ function isRenewal({ opened: { body, rationale = '' } }: GateVersion, path: Path
 }
 
 /** An approval counts even if the job cannot read the change that gave it. */
-function withoutChange({ path, changeId, modRevision }: Write, build: Build): ApprovedVersion {
+function withoutChange(
+  { path, changeId, modRevision }: Write,
+  build: Build,
+): Omit<ApprovedVersion, 'digest'> {
   return {
     by: { kind: 'config', openedIndex: modRevision },
     version: { build, ancestors: [], goesBack: false, openedIndex: modRevision },

@@ -44,8 +44,9 @@ import {
   findAskedSince,
   findEndOfFirst,
   findNewer,
-  findOvertaker,
+  findOvertakers,
   findStandIn,
+  revocationAdvice,
 } from './outdated.js'
 import { changeIdFor, readRestrictedBasis, type IdBasis, type GateProposal } from './proposal.js'
 import { replaceOlder } from './replace-older.js'
@@ -416,21 +417,27 @@ export class Gate {
     const receipt = await client.receipt(changeId, { level, lineage: asksForLineage(trust) })
     const name = `The receipt of change ${shortId(changeId)}`
     const approval = verifyApproval({ name, bytes: receipt }, this.#request, subject)
-    await this.#refuseOvertaken(revision)
+    const newer = await this.#refuseOvertaken(revision)
     const nowMs = this.#context.nowMs()
     const tooOld = maxAgeMs === undefined ? null : whyTooOld(approval, { nowMs, maxAgeMs })
     if (tooOld !== null) return { tooOld }
-    const remarks = (await subject.remarks?.(client)) ?? []
+    const remarks = [
+      ...((await subject.remarks?.(client)) ?? []),
+      ...revocationAdvice(newer, subject.target),
+    ]
     if (!this.#request.trustsOneNode) await this.#confirm({ receipt, approval }, needs)
     if (remarks.length > 0) this.#context.progress.say(remarks.map(escapeLine))
     return { receipt, approval }
   }
 
-  async #refuseOvertaken(revision: Revision): Promise<void> {
-    const newer = await findOvertaker(this.#approved, this.#context.clone, revision)
-    if (!newer || this.#goesBack) return
+  /** Returns the newer versions behind which the job goes back on purpose. */
+  async #refuseOvertaken(revision: Revision): Promise<readonly GateObstacle[]> {
+    const all = await findOvertakers(this.#approved, this.#context.clone, revision)
+    const [newer] = all
+    if (!newer || this.#goesBack) return all
     if (!this.#isOverridden(newer)) throw await this.#refused([newer])
     if (this.#second) this.#second.#goesBack = true
+    return all
   }
 
   async #confirm(

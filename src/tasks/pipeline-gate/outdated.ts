@@ -7,6 +7,7 @@ import {
   type Revision,
 } from '../../core/approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
+import { shellWord } from '../../base/shell-word.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeSummary } from '../../domain/queries/index.js'
 import { canonicalText } from '../../core/signing/index.js'
@@ -16,6 +17,7 @@ import {
   areVersions,
   buildIn,
   differentCommits,
+  shortDigest,
   whyOvertaken,
   type Build,
   type OrderEvidence,
@@ -82,22 +84,23 @@ export async function findAskedSince(
 }
 
 /**
- * Decides whether the approval that was written at `revision` may be deployed. Several digests of a target are approved
- * at once, so nothing closes one that a newer version has overtaken. The gate passes only through here.
+ * Finds what keeps the approval that was written at `revision` from being deployed. Several digests of a target are
+ * approved at once, so nothing closes one that a newer version has overtaken. The gate passes only through here.
  */
-export async function findOvertaker(
+export async function findOvertakers(
   approved: ApprovedVersions,
   clone: Clone,
   revision: Revision,
-): Promise<GateObstacle | null> {
+): Promise<readonly GateObstacle[]> {
   const own = await approved.own(revision)
-  if (own === undefined) return null
+  if (own === undefined) return []
+  const found: GateObstacle[] = []
   for (const other of await approved.others(own)) {
     const order = await orderBeside(clone, own.version, other)
     const why = order && whyOvertaken(own, other, order)
-    if (why !== undefined) return overtakenBy(other, why, own.version.build)
+    if (why !== undefined) found.push(overtakenBy(other, why, own.version.build))
   }
-  return null
+  return found
 }
 
 /** Returns undefined for a variant of the image, unless their commits show an order. */
@@ -112,7 +115,7 @@ async function orderBeside(
 }
 
 function overtakenBy(
-  { changeId, first, where, version }: ApprovedVersion,
+  { changeId, first, digest, where, version }: ApprovedVersion,
   why: keyof typeof overtakenTexts,
   { name = '' }: Build,
 ): GateObstacle {
@@ -120,7 +123,7 @@ function overtakenBy(
     kind: 'superseded',
     changeId,
     text: `${overtakenTexts[why]}, ${where}.`,
-    ...definedFields({ first }),
+    ...definedFields({ first, digest }),
     ...(!areVersions(name, version.build.name ?? '') && { ownName: name.replace(':', '-') }),
   }
 }
@@ -181,4 +184,21 @@ export async function findEndOfFirst(
         })
   }
   return null
+}
+
+/** Going back to an approved version writes nothing, so nothing stops the jobs of the newer ones. The lines are not escaped. */
+export function revocationAdvice(
+  newer: readonly GateObstacle[],
+  target: string,
+): readonly string[] {
+  const lines = newer.flatMap(({ text, digest }) => {
+    if (digest === undefined) return []
+    const command = `countersign deployments revoke ${shortDigest(digest)} --for ${shellWord(target)} --reason WHY`
+    return [`  ${text}`, `    ${command}`]
+  })
+  if (lines.length === 0) return []
+  return [
+    'Going back is not recorded, and the job of a newer version can still pass. A person can revoke what must not come back:',
+    ...lines,
+  ]
 }

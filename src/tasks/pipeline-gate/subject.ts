@@ -43,6 +43,8 @@ export interface GateObstacle extends Omit<Objection, 'kind'> {
   readonly first?: Hex16
   /** Set if the two only have like names, and may be different things. Giving this as `--name` says that they are. */
   readonly ownName?: string
+  /** Set if it is the approval of another digest. */
+  readonly digest?: string
 }
 
 /** An approval that a majority must confirm: each write of the path from `revision` on must pass `holds`. */

@@ -328,6 +328,26 @@ await inNewCluster('a job that runs again goes back only with --again', async (t
   t.match(await gate(late), { exit: 0 })
 })
 
+await inNewCluster('going back prints the commands that revoke the newer builds', async (t) => {
+  for (const one of [early, late, far]) {
+    await gate(one)
+    await approve()
+  }
+  const back = await gate(early, `${prod} ${advised(await gate(early))}`)
+  t.equal(back.exit, 0)
+  const commands = back.stderr.match(/deployments revoke .*/g) ?? []
+  t.equal(commands.length, 2)
+  t.notMatch((await gate(far)).stderr, 'revoke')
+  for (const command of commands) {
+    t.match(await as('alice', command), { exit: 0 })
+    await approve()
+  }
+  t.match(
+    [await gate(late), await gate(far), await gate(early)],
+    [{ exit: 16 }, { exit: 16 }, { exit: 0 }],
+  )
+})
+
 await inNewCluster('one --again gets a job through two gates that are not linked', async (t) => {
   const staging = '--for staging/cart'
   for (const one of [early, late]) {
