@@ -25,6 +25,11 @@ export async function tryRevision(
     if (tried.rollback.outcome !== 'pass') return withoutPlaces(tried.rollback)
     return { ...own, remarks: [...own.remarks, tried.rollback.sentence] }
   }
+  // The steps of a flag that is not there yet have no values to try, but may have later.
+  if (tried.choices.length === 0) {
+    const sentence = `Nothing was run, because today no alternative changes a value that this program of ${service} reads.`
+    return { outcome: 'pass', sentence, findings: [], remarks: [] }
+  }
   const failed = tried.choices.map(resultOf).find(({ outcome }) => outcome !== 'pass')
   if (failed !== undefined) return withoutPlaces(failed)
   const results = tried.choices.map((one) => withoutPlaces(resultOf(one), `With ${one.name}: `))

@@ -275,3 +275,26 @@ await t.test('a trial says that it cannot compare a secret with its copy', async
     t.match(await new Trial(options, copied).with('this', more), { outcome: 'pass' })
   }
 })
+
+await t.test('a standing approval with nothing to try says so', async (t) => {
+  const options: TrialOptions = {
+    program,
+    isRequired: false,
+    signal: new AbortController().signal,
+    progress: () => undefined,
+    observe: () => Promise.reject(new Error('Nothing is to be run.')),
+  }
+  const terms = { people: ['dave'], groups: [], until: 1, perDay: 1, stages: 'none' }
+  for (const allowed of [
+    { path: '/other/on', values: [false, true] },
+    { path: '/shop/flags/absent', variant: 'on', percents: [10] },
+  ]) {
+    const value = { ...terms, choices: [[allowed]] }
+    const ops = [{ action: 'put', path: '/sys/standing/steps', value }]
+    const opened = { body: { ops }, values: new Map() } as unknown as OpenedRevision
+    t.match(await tryRevision(options, { opened, earlier: [], active: valuesOf({}), later: [] }), {
+      outcome: 'pass',
+      sentence: /^Nothing was run, because today no alternative changes a value/,
+    })
+  }
+})
