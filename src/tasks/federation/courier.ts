@@ -147,8 +147,9 @@ async function fetchOrigin(
     throw new CountersignError('ORIGIN_INVALID', `${from} did not send a valid receipt.`)
   }
   const { receipt } = decoded.value
+  const hasArrived = next === 'take-back'
   // A key that was revoked there brings no more changes, but those that it brought can still be rolled back.
-  const { people } = next === 'propose' ? await readSigners(there) : cluster
+  const { people } = hasArrived ? cluster : await readSigners(there)
   const keys = cluster.people
     .filter(({ publicKey }) => people.some((one) => one.publicKey === publicKey))
     .map((person) => decodePersonKey(person))
@@ -159,7 +160,8 @@ async function fetchOrigin(
   const proof = isEnough ? excerpt : { ...excerpt, handovers: handoversIn(receipt, cluster) }
   const named = { from, changeId, contentDigest }
   const origin: Origin = { ...named, stood: '0s', proofDigest: '' }
-  const verdict = checkOrigin({ cluster, versions, origin, proof, now, level: featureLevelMax })
+  const claim = { cluster, versions, origin, proof, now, hasArrived }
+  const verdict = checkOrigin({ ...claim, level: featureLevelMax })
   if (verdict.kind === 'refused') throw CountersignError.fromRefusal(verdict.refusal)
   const { proven } = verdict
   const stoodMs = time ? Math.min(proven.stoodMs, Math.min(time.until, now) - time.from) : 0

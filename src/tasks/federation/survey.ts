@@ -1,6 +1,6 @@
 /** Compares a followed cluster's changes with their local proposals. The courier stores nothing itself. */
 import { durationMs, followedSince, isOpen, pathHere } from '../../core/approval/index.js'
-import type { ChangeState, Hex16, Path } from '../../core/approval/index.js'
+import type { ChangeState, FederatedCluster, Hex16, Path } from '../../core/approval/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
 import { firstFew } from '../../base/wording.js'
@@ -29,7 +29,7 @@ export async function survey(
 ): Promise<readonly Surveyed[]> {
   const { cluster } = followed
   const all: Surveyed[] = []
-  const listed = await listFollowed(route, followed, memory)
+  const { listed, rolledBack } = await listFollowed(route, followed, memory)
   const routine = new Map(listed.filter(isRoutine).map((one) => [one.changeId, one]))
   const changes = await mapInGroups(
     withLaterWriters(listed.filter((one) => !isRoutine(one) && one.paths.length > 0)),
@@ -81,6 +81,8 @@ export async function survey(
   }
   const ordered = await holdBack(route, followed, all, isSettled)
   for (const [at, one] of ordered.entries()) memory.keep(one, changes[at]?.isOverwritten === true)
+  const former = await surveyFormer(route, rolledBack, memory)
+  const formerIds = new Set(former.map(({ there }) => there.changeId))
   const staying = [
     ...latestOnTheirPaths(listed)
       .filter(isRoutine)
@@ -89,10 +91,10 @@ export async function survey(
         return notCarried(there, `${what}, which holds only there`)
       }),
     ...listed
-      .filter(({ paths }) => paths.length === 0)
+      .filter(({ changeId, paths }) => paths.length === 0 && !formerIds.has(changeId))
       .map((there) => notCarried(there, 'all its paths are left out by `except`')),
   ]
-  return [...ordered, ...staying].sort((a, b) => byActivation(a.there, b.there))
+  return [...ordered, ...staying, ...former].sort((a, b) => byActivation(a.there, b.there))
 }
 
 interface Succeeded {
@@ -121,6 +123,21 @@ async function findProposals(
     here: await proposalsOf(route, changeId, 'carry'),
     back: state === 'ACTIVE' ? noProposals : await proposalsOf(route, changeId, 'take back'),
   }
+}
+
+/** A copy that an earlier document has brought still follows the rollback of its source. */
+async function surveyFormer(
+  route: FederationRoute,
+  rolledBack: readonly ChangeSummary[],
+  memory: CourierMemory,
+): Promise<readonly Surveyed[]> {
+  const all = await mapInGroups(rolledBack, async (there): Promise<Surveyed> => {
+    const { here, back } = memory.recall(there, false) ?? (await findProposals(route, there))
+    const next = nextStep({ there: there.state, here: here.state, back: back.state })
+    return { there, here, back, next, kept: [], lacking: [] }
+  })
+  for (const one of all) memory.keep(one, false)
+  return all.filter(({ here }) => here.last !== undefined)
 }
 
 function notCarried(there: ChangeSummary, note: string): Surveyed {
@@ -217,23 +234,42 @@ function latestOnTheirPaths(changes: readonly ChangeSummary[]): readonly ChangeS
 const byActivation = (a: ChangeSummary, b: ChangeSummary): number =>
   (a.activatedIndex ?? 0) - (b.activatedIndex ?? 0)
 
-/** Each change lists only its carried paths. A rollback shows in the state of its target. */
+interface Listing {
+  /** The changes that the document admits. Each lists only its carried paths. */
+  readonly listed: readonly ChangeSummary[]
+  /** The changes that are rolled back, and that only an earlier version of the document may have brought. */
+  readonly rolledBack: readonly ChangeSummary[]
+}
+
+/** A rollback shows in the state of its target. */
 async function listFollowed(
   route: FederationRoute,
   { cluster, versions }: Followed,
   memory: CourierMemory,
-): Promise<readonly ChangeSummary[]> {
-  const found = new Map<Hex16, ChangeSummary>()
-  for (const { from } of cluster.carry) {
-    for (const change of await memory.list(route, from)) {
-      const paths = change.paths.filter((path) => pathHere(path, cluster.carry) !== null)
-      const isNew = (change.activatedIndex ?? 0) > followedSince(cluster, versions, paths)
-      const isUnder = change.paths.some((path) => path.startsWith(from))
-      if (isNew && isUnder && change.kind !== 'rollback')
-        found.set(change.changeId, { ...change, paths })
+): Promise<Listing> {
+  const own = versions.flatMap((one) => (one?.clusterId === cluster.clusterId ? [one] : []))
+  const listed = new Map<Hex16, ChangeSummary>()
+  const rolledBack = new Map<Hex16, ChangeSummary>()
+  for (const prefix of new Set(own.flatMap(({ carry }) => carry.map(({ from }) => from)))) {
+    const isCurrent = cluster.carry.some(({ from }) => from === prefix)
+    for (const change of await memory.list(route, prefix)) {
+      const { changeId, kind, state, activatedIndex = 0 } = change
+      if (kind === 'rollback' || !change.paths.some((path) => path.startsWith(prefix))) continue
+      const carriedBy = ({ carry }: FederatedCluster): readonly Path[] =>
+        change.paths.filter((path) => pathHere(path, carry) !== null)
+      const paths = carriedBy(cluster)
+      const isNew = activatedIndex > followedSince(cluster, versions, paths)
+      if (isNew && isCurrent) listed.set(changeId, { ...change, paths })
+      const mayHaveCome = (one: FederatedCluster): boolean =>
+        activatedIndex > one.since && carriedBy(one).length > 0
+      if (state === 'ROLLED_BACK' && !(isNew && paths.length > 0) && own.some(mayHaveCome))
+        rolledBack.set(changeId, change)
     }
   }
-  return [...found.values()].sort(byActivation)
+  return {
+    listed: [...listed.values()].sort(byActivation),
+    rolledBack: [...rolledBack.values()].filter((one) => !isRoutine(one)),
+  }
 }
 
 export interface ChangeStates {

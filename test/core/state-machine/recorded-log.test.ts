@@ -15,6 +15,7 @@ import { recordFederated } from './record-federated.js'
 import { recordFirstValues } from './record-first-values-at-16.js'
 import { recordFoundedAtFifteen } from './record-founded-at-15.js'
 import { recordRatified } from './record-ratified-at-19.js'
+import { recordRollbacks } from './record-rollbacks-at-19.js'
 import { recordRoutine } from './record-routine-at-16.js'
 import { recordTried } from './record-tried-at-16.js'
 import { recordMoved } from './record-moved-at-16.js'
@@ -107,6 +108,7 @@ const logs = {
   'standbys-at-19': recordStandbys,
   'steps-at-19': recordSteps,
   'layers-at-19': recordLayers,
+  'rollbacks-at-19': recordRollbacks,
 } as const
 
 for (const [name, record] of Object.entries(logs)) {

@@ -238,3 +238,24 @@ await t.test(
     t.notMatch(shown, /may promote only some/)
   },
 )
+
+await t.test('a rollback follows although the document would not admit its change', async (t) => {
+  async function update(...words: readonly string[]): Promise<void> {
+    await approve(us, String(resultOf(await follow('eu', ...words))['changeId']))
+  }
+  await update('--carry=/prod/cache/')
+  const carried = await approved(eu, 'propose', '--title=Size', '--set=/prod/cache/SIZE=25')
+  await once()
+  await approve(us, ...(await openHere()))
+  t.match(await us.client.get('/prod/cache/SIZE'), { value: { content: { value: 25 } } })
+
+  await update('--need=3', '--carry=/prod/queue/')
+  const later = await approved(eu, 'propose', '--title=Later', '--set=/prod/cache/TTL=1')
+  for (const changeId of [later, carried]) await approved(eu, 'rollback', changeId, '--propose')
+  const shown = await status()
+  t.match(shown, `${shortId(carried)}: its rollback is due, and the nodes would take it`)
+  t.notMatch(shown, shortId(later))
+  t.notMatch(await once(), /error|warning/)
+  await approve(us, ...(await openHere()))
+  await t.rejects(us.client.get('/prod/cache/SIZE'), { code: 'UNKNOWN_PATH' })
+})

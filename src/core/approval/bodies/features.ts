@@ -189,6 +189,8 @@ export const features = {
   signedDeletions: 19,
   /** A kill switch does not stop the rollback of the rules that a step would bring back. */
   rulesUnderSwitches: 19,
+  /** The rollback of a change from another cluster needs no second proof of that change's approvals, and claims no time. */
+  followedRollbacks: 19,
 } as const
 
 type Feature = keyof typeof features

@@ -44,6 +44,11 @@ export interface OriginClaim {
   readonly versions?: readonly (FederatedCluster | undefined)[]
   readonly origin: Origin
   readonly proof: ReceiptExcerpt
+  /**
+   * The claim is for the rollback of a change that has arrived. Its approvers and `since` were checked then, by the
+   * document of that time. The caller must check that the target came from this content.
+   */
+  readonly hasArrived?: boolean
   /** The log time and committed feature level of this cluster. */
   readonly now: Ms
   readonly level: number
@@ -68,7 +73,7 @@ type OriginVerdict = { readonly kind: 'proven'; readonly proven: ProvenOrigin } 
 
 /** Refuses with ORIGIN_INVALID, ORIGIN_STALE or ORIGIN_TOO_EARLY. */
 export function checkOrigin(claim: OriginClaim): OriginVerdict {
-  const { cluster, origin, proof, now, level } = claim
+  const { cluster, origin, proof, now, level, hasArrived = false } = claim
   const { clusterId, need } = cluster
   const log = logOriginName(cluster, clusterId, cluster.epoch)
   const activation = decodeActivationLeaf(proof.leaf, signatureFormsAt(level))
@@ -89,7 +94,7 @@ export function checkOrigin(claim: OriginClaim): OriginVerdict {
   if (typeof body === 'string') return invalid(body)
   const approved = { facts, clusterId, level, author: body.person }
   const have = countApprovers(proof.approvals, keys, approved)
-  if (have < need) {
+  if (have < need && !hasArrived) {
     return invalid(originText.tooFewApprovers({ have, need }))
   }
   const record = verifyCurrentRecord(proof, facts)
@@ -102,7 +107,7 @@ export function checkOrigin(claim: OriginClaim): OriginVerdict {
   const { index } = facts
   const paths = body.ops.map(({ path }) => path)
   const since = followedSince(cluster, claim.versions ?? [], paths)
-  if (index <= since) {
+  if (index <= since && !hasArrived) {
     return refused('ORIGIN_STALE', originText.beforeFollowed, { index, since })
   }
   const isRolledBack = record['state'] === 'ROLLED_BACK'

@@ -5,6 +5,7 @@
 import { hasFeature, predates, signatureFormsAt } from '../../approval/bodies/features.js'
 import { federationPath, type FederatedCluster } from '../../approval/documents/federation.js'
 import { asDocument } from '../../approval/documents/stored.js'
+import { durationMs } from '../../approval/forms/duration.js'
 import { findAccountOwners } from '../../approval/governed.js'
 import type { Hex32, Id, Op, Origin, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../../base/errors.js'
@@ -53,12 +54,14 @@ export function checkForeignProof(
   )
   if (proof.kind === 'refused') return invalid(proof.why)
   const versions = predates(level, 'unbrokenFederation') ? [] : readVersions(state, origin.from)
-  const verdict = checkOrigin({ cluster, versions, origin, now, level, proof: proof.value })
+  const hasArrived = body.kind === 'rollback' && hasFeature(level, 'followedRollbacks')
+  const claim = { cluster, versions, origin, now, level, hasArrived }
+  const verdict = checkOrigin({ ...claim, proof: proof.value })
   if (verdict.kind === 'refused') return verdict
   const { proven } = verdict
   const fault =
     body.kind === 'rollback'
-      ? checkFollowed(state, body, origin, proven)
+      ? checkFollowed(context, body, origin, proven)
       : (checkCarried(state, body, carriedOps(proven.body.ops, cluster)) ??
         checkNewer(state, body, origin, proven))
   if (fault !== null) return { kind: 'refused', refusal: fault }
@@ -115,17 +118,24 @@ function checkNewer(
 
 /** A rollback may follow only if its target came from a change that was rolled back there. */
 function checkFollowed(
-  state: State,
+  context: ApplyContext,
   { target }: ProposeBody,
-  { from, changeId }: Origin,
+  { from, changeId, contentDigest, stood }: Origin,
   { isRolledBack }: ProvenOrigin,
 ): Refusal | null {
   if (!isRolledBack) {
     return refusal('ORIGIN_INVALID', machineText.originNotRolledBack)
   }
-  const came = state.changes.get(target?.changeId ?? '')?.origin
-  if (came?.from === from && came.changeId === changeId) return null
-  return refusal('ORIGIN_INVALID', 'The target did not come from that change.')
+  const { changes, governance } = context.state
+  const copy = changes.get(target?.changeId ?? '')
+  const unrelated = refusal('ORIGIN_INVALID', 'The target did not come from that change.')
+  if (copy?.origin?.from !== from || copy.origin.changeId !== changeId) return unrelated
+  if (!hasFeature(governance, 'followedRollbacks')) return null
+  // The content names its cluster. Another one that is followed under the same name could use the id again.
+  if (context.reader.body(copy).origin?.contentDigest !== contentDigest) return unrelated
+  // No proof shows a time for a rollback, and `origins` would ask for fewer approvals by it.
+  if (durationMs(stood) === 0) return null
+  return refusal('ORIGIN_INVALID', 'A rollback from another cluster must have `stood: 0s`.')
 }
 
 function peopleOf({ state }: ApplyContext, keyIds: readonly Hex32[]): readonly Id[] {
