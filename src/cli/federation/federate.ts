@@ -26,7 +26,7 @@ import {
 } from '../../tasks/federation/index.js'
 import { reportCourier } from './courier-report.js'
 import { showFederation } from './federation-status.js'
-import { openRoutes, routeHelp } from './routes.js'
+import { chooseRoutes, openRoutes, routeHelp } from './routes.js'
 import { failureJson } from '../output.js'
 import type { Session } from '../session.js'
 
@@ -42,8 +42,9 @@ export function define(command: Command, open: OpenSession): void {
     .argument('[cluster...]', routeHelp)
     .option('--once', 'check for changes once, then exit; fail if one could not be brought')
     .addHelpText('after', remarks)
-    .action(async (texts: readonly string[], { once }: { readonly once?: true }) => {
+    .action(async (given: readonly string[], { once }: { readonly once?: true }) => {
       const session = open()
+      const texts = chooseRoutes(session, given)
       const { person, signer } = await session.signer()
       if (session.isDryRun) {
         session.actAs(person)

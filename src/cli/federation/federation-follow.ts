@@ -1,3 +1,4 @@
+import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
 import {
@@ -17,6 +18,7 @@ import {
   fetchPublicFiles,
   readClusterDirectory,
   type ClusterDirectory,
+  type CountersignClient,
 } from '../../client/api/index.js'
 import { requireLevel } from '../../client/api/internal.js'
 import {
@@ -31,6 +33,7 @@ import {
   courierOps,
   describeCluster,
   followingOps,
+  requireCourierId,
   type FollowTerms,
 } from '../../tasks/federation/index.js'
 import { keyDocument, makeKeyRequest, writePublicFiles } from '../../tasks/provisioning/index.js'
@@ -100,23 +103,23 @@ async function follow(session: Session, source: string, options: Options): Promi
   const before = write && documentIn('federation', write)
   // Joining waits for people, so all that can be refused here is refused first.
   const terms = termsIn(options, before)
-  if (
-    session.isDryRun &&
-    (invitation !== undefined || !(await exists(keyFileOf(folder, options.courier))))
-  ) {
-    const text = `This would set up ${folder} for the courier from ${name}, and then propose what this cluster needs to follow it.`
-    throw new DryRunEnd({ further: [text] })
-  }
-  const key = await prepareCourier({ ...away, directory: folder }, cluster, options.courier)
-  courierOps(await readGovernance(client, cluster.genesis), key)
-
   const there = { ...away, directory: followedFolder(folder, name) }
-  const after = await joinAndDescribe(there, invitation, terms)
-  if (before !== undefined && before.clusterId !== after.clusterId)
+  const sourceId = invitation ? clusterIdOf(invitation) : await clusterIdIn(there.directory)
+  if (before !== undefined && before.clusterId !== sourceId)
     throw badInput(
       `Another cluster is followed as ${name}.`,
       'Give this one another name with --name.',
     )
+  if (hasCluster(folder) && (await readClusterDirectory(folder)).clusterId !== cluster.clusterId)
+    throw badInput(`${folder} has the files of another cluster.`, 'Name a new folder with --out.')
+  requireCourierId(await readGovernance(client, cluster.genesis), options.courier)
+  const keyFile = keyFileOf(folder, options.courier)
+  const hadKey = await exists(keyFile)
+  if (session.isDryRun && (invitation !== undefined || !hadKey)) {
+    const text = `This would set up ${folder} for the courier from ${name}, and then propose what this cluster needs to follow it.`
+    throw new DryRunEnd({ further: [text] })
+  }
+  const after = await joinAndDescribe(there, invitation, terms)
 
   const found = await readGovernance(client, cluster.genesis)
   const strangers = [...new Set(after.people.map(({ person }) => person))].filter(
@@ -127,6 +130,7 @@ async function follow(session: Session, source: string, options: Options): Promi
       `nobody here has the id of ${firstFew(strangers, strangersNamedMax)} of ${name}. Under another id and key, a person could approve their own change`,
     )
   }
+  const key = await prepareCourier({ ...away, directory: folder }, cluster, options.courier)
   const changes = [
     { title: `Add the courier ${options.courier}`, ops: courierOps(found, key) },
     {
@@ -137,7 +141,10 @@ async function follow(session: Session, source: string, options: Options): Promi
   const texts = definedFields({ reason: options.reason, ticket: session.options.ticket })
   const proposed = await proposeEach(session, changes, (change) =>
     composeChange(client, { ...change, ...texts, asserts: [], dependsOn: [] }, author),
-  )
+  ).catch(async (thrown: unknown) => {
+    if (!hadKey && (await wasNeverProposed(client, key))) await rm(keyFile, { force: true })
+    throw thrown
+  })
   const ids = proposed.map(({ changeId }) => changeId)
   if (ids.length === 0)
     session.output.result({ unchanged: true }, () => [
@@ -148,6 +155,22 @@ async function follow(session: Session, source: string, options: Options): Promi
     escapeLine(
       `Once that is active, run the courier: countersign federate --dir ${shellWord(options.out)} --yes`,
     ),
+  )
+}
+
+async function clusterIdIn(followed: string): Promise<string> {
+  if (hasCluster(followed)) return (await readClusterDirectory(followed)).clusterId
+  throw badInput(
+    `${followed} does not have the files of that cluster.`,
+    "Copy the courier's folder from where it runs (under systemd: /etc/countersign/courier), and name it with --out. For a new courier, give an invitation.",
+  )
+}
+
+/** False also if the nodes cannot tell, because a key that may get approved must stay. */
+function wasNeverProposed(client: CountersignClient, { keyId }: PersonKey): Promise<boolean> {
+  return client.listChanges({ prefix: `/sys/keys/${keyId}`, limit: 1 }).then(
+    ({ value }) => value.length === 0,
+    () => false,
   )
 }
 
@@ -200,11 +223,6 @@ async function prepareCourier(
   if (!hasCluster(directory) && !session.isDryRun) {
     const genesis = new TextDecoder().decode(genesisBytes)
     await writePublicFiles(directory, { ...cluster, genesis }, cluster)
-  } else if ((await readClusterDirectory(directory)).clusterId !== clusterId) {
-    throw badInput(
-      `${directory} has the files of another cluster.`,
-      'Name a new folder with --out.',
-    )
   }
   if (!session.isDryRun) await makeSecretFolder(path.dirname(file))
   const { signer } = await findOrMakeKey(session, { person, file, isHuman: false })
@@ -219,12 +237,6 @@ async function joinAndDescribe(
 ): Promise<FederatedCluster> {
   if (invitation?.kind === 'member') await joinAsMember(there, invitation, {})
   else if (invitation !== undefined) await clusterOf(there, invitation)
-  else if (!hasCluster(there.directory)) {
-    throw badInput(
-      `${there.directory} does not have the files of that cluster.`,
-      "Name the courier's folder with --out, or give an invitation.",
-    )
-  }
   const source = await readClusterDirectory(there.directory)
   there.route.choose(source)
   warnOfDrill(there.output, source)

@@ -8,7 +8,7 @@ import type { OpenSession } from '../command-module.js'
 import type { Session } from '../session.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { openRoutes, routeHelp } from './routes.js'
+import { chooseRoutes, openRoutes, routeHelp } from './routes.js'
 import {
   explainChange,
   findOutdated,
@@ -35,9 +35,10 @@ interface Answer {
 }
 
 export function define(command: Command, open: OpenSession): void {
-  command
-    .argument('[cluster...]', routeHelp)
-    .action((texts: readonly string[]) => showFederation(open(), texts))
+  command.argument('[cluster...]', routeHelp).action(async (given: readonly string[]) => {
+    const session = open()
+    await showFederation(session, chooseRoutes(session, given))
+  })
 }
 
 export async function showFederation(session: Session, texts: readonly string[]): Promise<void> {

@@ -25,7 +25,7 @@ export async function openRoutes(
   const here = await session.client()
   const { clusterId } = await session.cluster()
   return Promise.all(
-    (texts.length > 0 ? texts : routesIn(session.directory)).map(async (text) => {
+    texts.map(async (text) => {
       const at = text.indexOf('=')
       if (at < 1)
         throw usage(
@@ -45,15 +45,21 @@ export async function openRoutes(
   )
 }
 
-function routesIn(folder: string): readonly string[] {
+/**
+ * Returns the given routes, or else those in the courier's folder. Call it before anything reads that folder, because a
+ * missing one would be taken for that of somebody who has yet to join.
+ */
+export function chooseRoutes(session: Session, given: readonly string[]): readonly string[] {
+  if (given.length > 0) return given
+  const folder = session.directory
   const parent = path.join(folder, followedName)
   const names = (existsSync(parent) ? readdirSync(parent) : []).filter((name) =>
     hasCluster(followedFolder(folder, name)),
   )
   if (names.length > 0) return names.sort().map((name) => `${name}=${followedFolder(folder, name)}`)
   throw usage(
-    'No cluster to follow is named.',
-    "Give --dir the courier's folder from `countersign federation follow`, or name one as NAME=FOLDER.",
+    `${folder} is not the folder of a courier.`,
+    'Run this where the courier runs, with its --dir (under systemd: /etc/countersign/courier). Or name the followed cluster and your folder of it as NAME=FOLDER.',
   )
 }
 

@@ -37,13 +37,18 @@ export async function describeCluster(
   return { name, clusterId, ...(await readSigners(client)), need, carry, after, since: revision }
 }
 
-/** Returns the writes that the courier lacks to propose with this key. */
-export function courierOps({ governed }: Governance, key: PersonKey): readonly ProposedOp[] {
-  const { person: id, keyId } = key
+export function requireCourierId({ governed }: Governance, id: Id): void {
   const known = governed.person(id)
   const isUsable = known?.kind === 'service' && known.status === 'active' && !serviceScopeOf(known)
   if (known !== undefined && !isUsable)
     throw badInput(`The id ${id} is taken.`, 'Name the courier otherwise with --courier.')
+}
+
+/** Returns the writes that the courier lacks to propose with this key. */
+export function courierOps(found: Governance, key: PersonKey): readonly ProposedOp[] {
+  const { governed } = found
+  const { person: id, keyId } = key
+  requireCourierId(found, id)
   const group = governed.group(couriersGroup) ?? {
     name: couriersGroup,
     purpose: 'They propose the changes of other clusters.',
@@ -51,7 +56,7 @@ export function courierOps({ governed }: Governance, key: PersonKey): readonly P
   }
   const person = invitedPerson({ id, program: { kind: 'service', uses: key.uses } })
   return [
-    ...(known === undefined ? [putPerson(person)] : []),
+    ...(governed.person(id) === undefined ? [putPerson(person)] : []),
     ...(governed.key(keyId) === undefined ? [putKey(key)] : []),
     ...(group.members.includes(id) ? [] : [withMember(group, id)]),
   ]

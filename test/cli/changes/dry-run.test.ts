@@ -138,8 +138,10 @@ const cases: Readonly<Record<string, readonly (readonly [string, RegExp, number?
   'node remove': [['node-3', /Remove the node node-3/]],
   // These need real nodes to get further. A test of federation has a dry run of the courier.
   'clock set-back': [['', /NO_QUORUM/, 8]],
-  federate: [['', /No cluster to follow/, 2]],
-  'federation follow': [['eu --carry /prod/shop/ --after 1h', /would set up .*courier/]],
+  federate: [['', /is not the folder of a courier/, 2]],
+  'federation follow': [
+    ['eu --carry /prod/shop/ --after 1h', /does not have the files of that cluster/, 2],
+  ],
 }
 
 await t.test('each command that proposes is tried here', async (t) => {

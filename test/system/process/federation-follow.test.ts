@@ -1,6 +1,7 @@
 // @slow
 /** Two private clusters with stages: one command in each lets one follow the other, and changes arrive whole. */
-import { writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { readdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { localHost, reservePort } from '../../../cluster/testing/harness/ports.js'
@@ -91,6 +92,27 @@ await t.test(
     t.same(await openHere(), [])
   },
 )
+
+await t.test('without the folder of the courier, commands say where it is', async (t) => {
+  const missing = path.join(path.dirname(courier), 'moved')
+  for (const words of [['federation', 'status'], ['federate']]) {
+    const text = await outputOf(...words, '--dir', missing)
+    t.match(text, /is not the folder of a courier[^]*where the courier runs/)
+    t.notMatch(text, /countersign (join|init)/)
+  }
+  t.match(await us.countersign('federation', 'follow', 'eu', '--out', missing, '--as=alice'), {
+    error: { message: /does not have the files of that cluster/ },
+  })
+  t.notOk(existsSync(missing))
+})
+
+await t.test('an update that proposes nothing leaves no new key', async (t) => {
+  const keys = () => readdir(path.join(courier, 'people'))
+  const before = await keys()
+  t.match(await follow('eu', '--courier=bob'), { error: { message: /is taken/ } })
+  t.match(await follow('eu', '--courier=second', '--need=9'), { ok: false })
+  t.same(await keys(), before)
+})
 
 await t.test('COUNTERSIGN_VIA leads to the own cluster, and not to the followed one', async (t) => {
   const words = [
