@@ -173,6 +173,27 @@ await t.test('a kill switch is used in each cluster, and each is reported', asyn
     t.equal((await cs(`${off} ${option} --json`)).json.error.code, 'USAGE')
 })
 
+await t.test('a removal names the clusters that still trust the key of the person', async (t) => {
+  const team = await twoClusters(t)
+  const { cs } = team
+  await cs('key new --as erin --out erin.key.pem --cluster eu')
+  await team.carry('eu', 'person add erin --group operators --key-file erin.key-request.json')
+  await cs('key ack --as erin --key erin.key.pem --cluster eu')
+  const removal = 'person remove erin --cluster eu --yes'
+  t.notMatch((await cs(`${removal} --dry-run`)).stderr, /trusts/)
+  const { result } = (await cs('federation describe --carry /prod/shop/ --cluster eu --json')).json
+  await team.carry(
+    'us',
+    `propose --title Follow --set /sys/federation/first=${JSON.stringify(result)}`,
+  )
+  t.match(
+    (await cs(removal)).stderr,
+    new RegExp(
+      `us follows this cluster, and still trusts the keys of erin.*countersign federation follow first --cluster ${team.ids['us']}\n`,
+    ),
+  )
+})
+
 await t.test('a removal names the clusters that the person is still in', async (t) => {
   const team = await twoClusters(t)
   const { cs } = team
