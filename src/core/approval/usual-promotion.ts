@@ -16,5 +16,7 @@ export function usualPromotionOf(rules: readonly Rule[]): Rule | undefined {
   })
   if (from === undefined || to === undefined || rules.some(({ promote }) => promote))
     return undefined
+  // People may have given a rule of their own one of these names.
+  if (from.startsWith(to) || to.startsWith(from)) return undefined
   return { id: 'usual', paths: [`${to}**`], promote: { from, to, stood: '0s' } }
 }

@@ -9,6 +9,9 @@ const cases: readonly (readonly [globs: Record<string, string>, to: string | und
   [{ staging: '/staging/**', config: '/prod/**' }, '/prod/'],
   [{ staging: '/staging/*/a', config: '/prod/**' }, undefined],
   [{ ...staging, staging: '/staging/*/a', config: '/prod/**' }, '/prod/'],
+  [{ staging: '/prod/**', config: '/prod/**' }, undefined],
+  [{ staging: '/prod/shop/**', config: '/prod/**' }, undefined],
+  [{ staging: '/prod/**', config: '/prod/shop/**' }, undefined],
   [{ 'prod-default': '/prod/**' }, undefined],
 ]
 
