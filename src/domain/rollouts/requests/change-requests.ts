@@ -49,7 +49,8 @@ export class ChangeRequests {
   #before = noTraffic
   #isCompared = false
   #harmedSince: Ms | undefined
-  #isHarmOlder = false
+  /** Its replicas, if they had the harm already just before they took the change. */
+  #harmedEarlier: readonly ReplicaTraffic[] = []
   /** The end of the last interval before the tests began again. */
   #begunAt: Ms = -Infinity
 
@@ -78,7 +79,7 @@ export class ChangeRequests {
       this.#intervals.shift()
     this.#test(groups.with, { latest: without, usual: this.#pastOfOthers ?? noTraffic }, applied)
     this.#harmedSince = this.#harm && (this.#harmedSince ?? at - intervalMs)
-    this.#isHarmOlder = this.#showedJustBefore(changed, without)
+    this.#harmedEarlier = this.#showedJustBefore(changed, without) ? changed : []
   }
 
   #showedJustBefore(changed: readonly ReplicaTraffic[], others: Traffic): boolean {
@@ -144,9 +145,9 @@ export class ChangeRequests {
     return this.#harmedSince !== undefined
   }
 
-  /** True if its replicas had the harm already just before they took the change. */
-  get isHarmOlder(): boolean {
-    return this.#isHarmOlder
+  /** True if its replicas had the harm already just before they took the change, and some have that earlier one. */
+  hasHarmOf(earlier: ChangeRequests): boolean {
+    return this.#harmedEarlier.some((replica) => earlier.#pasts.has(replica))
   }
 
   /** The intervals on which the finding rests. */

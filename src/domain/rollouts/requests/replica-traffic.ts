@@ -14,7 +14,7 @@ export class ReplicaTraffic {
   latest: Traffic | undefined
   /** The warm intervals before that one. */
   past = noTraffic
-  /** Its latest interval and the one before it, also if they were cold. */
+  /** Its latest interval and the one before it, also if they were cold. A cold program is often slow, so those have no times. */
   seen: { readonly latest?: Traffic | undefined; readonly previous?: Traffic | undefined } = {}
   /** Requests in a second, also while it is cold. Undefined until an interval has passed. */
   perSecond: number | undefined
@@ -28,7 +28,8 @@ export class ReplicaTraffic {
     const added = before && at > before.at ? trafficBetween(before.traffic, traffic) : undefined
     this.#counted = { traffic, at, countedAt }
     this.latest = before && before.countedAt >= coldAt + warmUpMs ? added : undefined
-    this.seen = { latest: added, previous: this.seen.latest }
+    const untimed = added && { ...added, timed: 0, doublings: 0 }
+    this.seen = { latest: this.latest ?? untimed, previous: this.seen.latest }
     if (before === undefined || added === undefined) return
     const perSecond = (1000 * added.requests) / (at - before.at)
     this.perSecond = (2 * (this.perSecond ?? perSecond) + perSecond) / 3

@@ -284,14 +284,14 @@ function sideOf(replica: KnownReplica, reach: Reach): Side {
  */
 function alarmsAmong(own: ReadonlyMap<Hex16, Followed>): ReadonlyMap<Hex16, ServiceRequests> {
   const alarms = new Map<Hex16, ServiceRequests>()
-  let hasSuspectStage = false
+  const suspectStages: ChangeRequests[] = []
   for (const [changeId, { requests, isUndone }] of own) {
     if (isUndone || !requests.pointsToHarm) continue
-    if (hasSuspectStage && requests.isHarmOlder) continue
+    if (suspectStages.some((earlier) => requests.hasHarmOf(earlier))) continue
     const { found } = requests
     if (found.finding !== 'raised' && found.replicasWithout > 0) {
       alarms.clear()
-      hasSuspectStage = true
+      suspectStages.push(requests)
     }
     if (found.finding !== 'doubtful') alarms.set(changeId, found)
   }

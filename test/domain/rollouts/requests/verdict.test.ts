@@ -239,7 +239,7 @@ await t.test('of two changes on one replica, only the harmful later one is undon
 
 await t.test('a later change is not blamed for harm that its replica had before', async (t) => {
   for (const harm of [broken, { errorRate: 1 }, { slower: 8 }]) {
-    for (const seconds of [20, 25, 35, 45]) {
+    for (const seconds of 'slower' in harm ? [45] : [20, 25, 35, 45]) {
       const { shop, world } = openShop()
       const changeId = shop.change([0])
       world.fault = ({ changes }) => (changes.has(changeId) ? harm : {})
@@ -262,6 +262,26 @@ await t.test('a milder cold start with an earlier change does not clear a later 
   shop.run(20)
   world.fault = () => ({})
   const changeId = bad([0])
+  t.equal(shop.run(120), changeId)
+})
+
+await t.test('a slow start with an earlier change does not clear a later one', async (t) => {
+  const { shop, world } = openShop()
+  shop.change([0])
+  world.fault = ({ restartedAt }) => (shop.second < restartedAt + 20 ? { slower: 8 } : {})
+  shop.run(20)
+  const changeId = shop.change([0])
+  world.fault = ({ changes }) => (changes.has(changeId) ? { slower: 8 } : {})
+  t.equal(shop.run(120), changeId)
+})
+
+await t.test('harm on another replica does not shield a later change', async (t) => {
+  const { shop, world, bad } = openShop(10)
+  bad([0], { isUrgent: true })
+  shop.run(100)
+  world.fault = ({ number }) => (number === 1 ? broken : {})
+  shop.run(12)
+  const changeId = bad([1])
   t.equal(shop.run(120), changeId)
 })
 
