@@ -85,7 +85,9 @@ await t.test('without an option, staging takes changes and can be promoted', asy
   const { value } = await client.getChange(String(promoted.result['changeId']))
   t.strictSame(value.paths, ['/prod/shop/pool'])
   t.match(await as('alice', 'propose --title x --set /prod/shop/other=1'), { ok: true })
-  t.match(await as('alice', 'propose --safe-defaults'), { error: { message: 'safe defaults already' } })
+  t.match(await as('alice', 'propose --safe-defaults'), {
+    error: { message: 'safe defaults already' },
+  })
 })
 
 await t.test('founders who name their own paths get no rule for staging', async (t) => {
