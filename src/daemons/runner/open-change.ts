@@ -1,6 +1,7 @@
 /** Opens a change that is to be tried, and computes the values that it would leave. */
 import { isOpen, type ProposeBody } from '../../core/approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { ignoring } from '../../base/failures.js'
 import { pushAll } from '../../base/lists.js'
 import {
   diffOps,
@@ -31,8 +32,10 @@ export async function openWithAwaited(
     for (const id of body.dependsOn ?? []) {
       if (seen.has(id)) continue
       seen.add(id)
-      const { change, opened } = await open(id)
-      if (isOpen(change)) pushAll(found, [...(await awaitedBy(opened)), opened])
+      // A change that it may not read, such as the source of a promotion, writes none of its values.
+      const awaited = await open(id).catch(ignoring('NOT_A_READER'))
+      if (awaited === undefined || !isOpen(awaited.change)) continue
+      pushAll(found, [...(await awaitedBy(awaited.opened)), awaited.opened])
     }
     return found
   }

@@ -74,6 +74,20 @@ await t.test('a service tries its changes', { skip, timeout: 600_000 }, async (t
     return review
   }
 
+  await t.test('a change that depends on one that it may not read is tried', async (t) => {
+    write(
+      'readers.json',
+      JSON.stringify({ paths: ['/prod/pay/**'], groups: ['operators'], people: [] }),
+    )
+    await approve(await open('propose --title Hide --set-file /sys/readers/pay=readers.json'))
+    const hidden = await open('propose --title Hidden --set /prod/pay/fee=1')
+    await approve(hidden)
+    t.match(
+      await reviewOf(`propose --title Zero --set /prod/shop/POOL=0 --depends-on ${hidden}`),
+      'POOL must be above 0',
+    )
+  })
+
   await t.test(
     'a harmless change passes beside a secret, with the answer that changed',
     async (t) => {
