@@ -1,7 +1,13 @@
 /** Follows the requests of one service through one change. */
 import type { Id, Ms } from '../../../core/approval/index.js'
 import { maxOf, pushAll } from '../../../base/lists.js'
-import { HarmTests, showsAlready, type TestedHarm, type HarmSample } from './harm-tests.js'
+import {
+  HarmTests,
+  showsAlready,
+  type TestedHarm,
+  type HarmSample,
+  type OthersSample,
+} from './harm-tests.js'
 import { intervalMs, type ReplicaTraffic } from './replica-traffic.js'
 import { meanDoublings, noTraffic, summarise, sumTraffic, type Traffic } from './traffic.js'
 import type { RequestFinding, ServiceRequests } from './types.js'
@@ -77,7 +83,9 @@ export class ChangeRequests {
     this.#before = sumTraffic(changed.map((replica) => this.#pasts.get(replica) ?? noTraffic))
     if (this.#intervals.push({ at, with: sumTraffic(own), without }) > intervalsKept)
       this.#intervals.shift()
-    this.#test(groups.with, { latest: without, usual: this.#pastOfOthers ?? noTraffic }, applied)
+    const areWarmingUp = others.length === 0 && groups.without.some((one) => one.isWarmingUp)
+    const usual = this.#pastOfOthers ?? noTraffic
+    this.#test(groups.with, { latest: without, usual, areWarmingUp }, applied)
     this.#harmedSince = this.#harm && (this.#harmedSince ?? at - intervalMs)
     this.#harmedEarlier = this.#showedJustBefore(changed, without) ? changed : []
   }
@@ -93,7 +101,7 @@ export class ChangeRequests {
     return showsAlready(samples, harm, sumTraffic(this.#shown.map((one) => one.with)))
   }
 
-  #test(changed: Groups['with'], others: HarmSample, applied: number): void {
+  #test(changed: Groups['with'], others: OthersSample, applied: number): void {
     const add = (tests: HarmTests, samples: readonly HarmSample[]): void => {
       tests.add(samples, others, Math.floor((samples.length * (100 - applied)) / 100))
     }

@@ -19,6 +19,12 @@ export interface HarmSample {
   readonly recent?: Traffic
 }
 
+/** The replicas without the change. */
+export interface OthersSample extends HarmSample {
+  /** True if there are some, but all are left out as cold. They will count again soon. */
+  readonly areWarmingUp?: boolean
+}
+
 export interface TestedHarm {
   readonly finding: 'doubtful' | 'raised' | 'harmed'
   readonly harm: RequestHarm
@@ -88,6 +94,7 @@ export class HarmTests {
     harmless: new SequentialTest(),
   }))
   #doubted: RequestHarm | undefined
+  #awaitsOthers = false
 
   /** Earlier tests have pointed to the harm `doubted`. It stays doubtful until an interval speaks against it. */
   constructor(doubted?: RequestHarm) {
@@ -98,10 +105,11 @@ export class HarmTests {
    * Takes one interval. The `excused` worst samples are left out, as a rule lets some replicas fail. So one bad host, or
    * one that lies, does not decide for a large group.
    */
-  add(samples: readonly HarmSample[], others: HarmSample = nobody, excused = 0): void {
+  add(samples: readonly HarmSample[], others: OthersSample = nobody, excused = 0): void {
     const hasOthers = others.latest.requests > 0
     // A load balancer takes the traffic from replicas that fail, which does not clear them.
     if (hasOthers && samples.every(({ latest }) => latest.requests === 0)) return
+    this.#awaitsOthers = others.areWarmingUp === true
     for (const test of this.#tests) {
       const { badness, againstUsual, againstOthers } = measures[test.harm]
       const counted =
@@ -111,6 +119,7 @@ export class HarmTests {
       test.usual.add(evidence ?? fading)
       if (test.harm === this.#doubted && (evidence ?? fading) < 1) this.#doubted = undefined
       test.harmless.add(1 / (evidence ?? 1))
+      if (this.#awaitsOthers) continue
       const alike = onLikeHosts(others.latest, others.usual, own.usual)
       // That a host was worse than others must not count against a change once no others are left.
       test.others.add(hasOthers ? (againstOthers(own.latest, alike) ?? fading) : 1 / evidenceMax)
@@ -134,7 +143,10 @@ export class HarmTests {
     return (
       find('harmed', (usual, others) => usual.isSure && others.isSure) ??
       // With few replicas, the comparison with the others takes longer than that with the past.
-      find('raised', (usual, others) => usual.isSure && others.chance === 1) ??
+      find(
+        'raised',
+        (usual, others) => usual.isSure && others.chance === 1 && !this.#awaitsOthers,
+      ) ??
       find('doubtful', (usual) => usual.isSure || usual.isDoubtful) ??
       (this.#doubted && { finding: 'doubtful', harm: this.#doubted })
     )

@@ -16,6 +16,8 @@ export class ReplicaTraffic {
   past = noTraffic
   /** Its latest interval and the one before it, also if they were cold. A cold program is often slow, so those have no times. */
   seen: { readonly latest?: Traffic | undefined; readonly previous?: Traffic | undefined } = {}
+  /** True if it reports, and its latest interval is left out as cold. */
+  isWarmingUp = false
   /** Requests in a second, also while it is cold. Undefined until an interval has passed. */
   perSecond: number | undefined
   #counted: { readonly traffic: Traffic; readonly at: Ms; readonly countedAt: Ms } | undefined
@@ -27,7 +29,9 @@ export class ReplicaTraffic {
     const before = this.#counted
     const added = before && at > before.at ? trafficBetween(before.traffic, traffic) : undefined
     this.#counted = { traffic, at, countedAt }
-    this.latest = before && before.countedAt >= coldAt + warmUpMs ? added : undefined
+    const isWarm = before !== undefined && before.countedAt >= coldAt + warmUpMs
+    this.latest = isWarm ? added : undefined
+    this.isWarmingUp = !isWarm && at > (before?.at ?? -Infinity)
     const untimed = added && { ...added, timed: 0, doublings: 0 }
     this.seen = { latest: this.latest ?? untimed, previous: this.seen.latest }
     if (before === undefined || added === undefined) return

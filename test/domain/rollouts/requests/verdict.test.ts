@@ -285,6 +285,20 @@ await t.test('harm on another replica does not shield a later change', async (t)
   t.equal(shop.run(120), changeId)
 })
 
+await t.test('replicas that have just restarted are not said to do no better', async (t) => {
+  for (const seconds of [15, 25, 35]) {
+    const { shop, bad, kindOf } = openShop(2)
+    const changeId = bad([0])
+    shop.run(seconds)
+    shop.change([1])
+    const kinds = new Set<string>()
+    for (let looks = 0; looks < 100 && shop.run(2) === undefined; looks++)
+      kinds.add(kindOf(changeId))
+    t.strictSame([...kinds], ['none'], `after ${seconds} s`)
+    t.equal(kindOf(changeId), 'harmful')
+  }
+})
+
 await t.test('a stage stays held while the rollback of another change is tried', async (t) => {
   const { shop, bad } = openShop()
   const changeId = bad([0])
