@@ -241,7 +241,10 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
           from: escapeLine,
           changeId: (id) => `: change ${id}`,
           contentDigest: followsFromId,
-          stood: (stood) => `, active there for ${stood}`,
+          stood: (stood) =>
+            body.kind === 'rollback' && stood === '0s'
+              ? ', rolled back there'
+              : `, active there for ${stood}`,
           // The nodes check the proof when the change is proposed.
           proofDigest: () => ' (verified, except that no other change has written its paths there)',
           secrets: ownTerm,

@@ -38,7 +38,7 @@ export async function readFollowed({ here, name, sourceId }: FederationRoute): P
   if (cluster === undefined) {
     throw badInput(
       `This cluster does not follow a cluster named ${name}.`,
-      'Run `countersign federation follow`, and have its changes approved.',
+      '`countersign list /sys/federation/` shows those that it follows. To add one, run `countersign federation follow`, and have its changes approved.',
     )
   }
   if (cluster.clusterId !== sourceId) {
