@@ -13,6 +13,7 @@ const wholeMachine = { cores: Infinity }
 const stableLeader = { cores: 1.5 }
 const background = { cores: 1, isBackground: true }
 
+const pageTools = ['chromium', 'nginx', 'bubblewrap']
 const testTools = ['ssh', 'prometheus', 'tofu', 'bubblewrap', 'nginx', 'haproxy']
 
 /** The slow tests take so long that an interrupted run should not have to repeat them all. */
@@ -51,7 +52,7 @@ export const passes = {
 
   integration: { steps: [
     { name: 'integration tests', npm: 'test -- --integration', ...wholeMachine, tools: testTools },
-    { name: 'page', npm: 'run test:page', ...wholeMachine, tools: ['chromium', 'nginx', 'bubblewrap'] },
+    { name: 'page', npm: 'run test:page', ...wholeMachine, tools: pageTools },
     { name: 'Python client', npm: 'test -- test/system/python', cores: 0.5, tools: ['python', 'protoc', 'ssh'] },
     { name: 'Helm charts', npm: 'test -- test/system/chart/', cores: 1, tools: ['helm'] },
     { name: 'Go client', npm: 'test -- test/system/go/', cores: 1, tools: ['go', 'protoc'] },
@@ -73,7 +74,10 @@ export const passes = {
       npm: 'run search -- --exhaust --beginning rest,figure-3.7,vote-on-its-way --terms 1 --entries 1 --crashes 1 --messages 1' },
   ] },
 
-  slow: { isLong: true, steps: shards.map(slowTests) },
+  slow: { isLong: true, steps: [
+    ...shards.map(slowTests),
+    { name: 'whole page', npm: 'run test:page -- --all', ...wholeMachine, tools: pageTools },
+  ] },
 
   e2e: { isLong: true, steps: [
     { name: 'package', npm: 'test -- test/system/install', cores: 1, usesRegistry: true, tools: ['scanners', 'workflows'] },

@@ -1,6 +1,6 @@
 /**
  * `npm run test:page`: tests the status page in Chromium, and fails with instructions if there is none. `-- signing`
- * runs only that file.
+ * runs only that file, and `-- --all` also the slow files and every screen.
  */
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -27,10 +27,14 @@ await build({
   sourcemap: true,
 })
 
-const words = process.argv.slice(2).map((name) => `test/web/${name}`)
+const given = process.argv.slice(2)
+const options = given.filter((word) => word.startsWith('--'))
+const names = given.filter((word) => !word.startsWith('--'))
+const chosen = (names.length === 0 ? [''] : names).map((name) => `test/web/${name}`)
+if (names.length === 0 && !options.includes('--all')) options.push('--integration')
 const run = spawnSync(
   process.execPath,
-  [path.join(root, 'scripts/test/test.js'), ...(words.length === 0 ? ['test/web/'] : words)],
+  [path.join(root, 'scripts/test/test.js'), ...chosen, ...options],
   { cwd: root, stdio: 'inherit', env: { ...process.env, CHROMIUM_PATH: browser } },
 )
 process.exitCode = run.status ?? 1

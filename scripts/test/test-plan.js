@@ -21,13 +21,15 @@ const checkFolder = 'repo'
 
 const textOf = (file) => readFileSync(path.join(root, file), 'utf8')
 
+const isIn = (folder, file) => file.startsWith(`test/${folder}/`)
+
 /** The first line of a file can take it out of the quick set (docs/internals/testing.md#what-runs-when). */
-const setOf = (file) => /^\/\/ @(integration|slow)\n/.exec(textOf(file))?.[1] ?? 'quick'
+const setOf = (file) =>
+  /^\/\/ @(integration|slow)\n/.exec(textOf(file))?.[1] ??
+  (isIn('web', file) ? 'integration' : 'quick')
 
 /** Such a file runs only a sample of its cases in its own set, and all of them in the slow one. */
 const takesSample = (file) => /\/thorough\.js'|\bcasesOf\b.*property-seed/.test(textOf(file))
-
-const isIn = (folder, file) => file.startsWith(`test/${folder}/`)
 
 /** Returns the files of a set that have one of the words in their path. Words without a set select from all sets. */
 export function selectFiles(files, { words, set = words.length > 0 ? 'all' : 'quick' }) {

@@ -58,14 +58,13 @@ const startedMs = performance.now()
 const total = { total: 0, pass: 0, fail: 0, skip: 0, todo: 0 }
 /** One `{ file, wall, processor }` for each file that has ended, in seconds. */
 const times = []
-/** One `{ file, lines }` for each file that has failed. */
-const failures = []
+const failed = []
 
 const elapsed = () => `${((performance.now() - startedMs) / 1000).toFixed(0)} s`
 const clearLine = process.stdout.isTTY ? '\r\x1b[K' : ''
 
 function showProgress() {
-  const text = `${times.length}/${files.length} files, ${failures.length} failed, ${elapsed()}`
+  const text = `${times.length}/${files.length} files, ${failed.length} failed, ${elapsed()}`
   process.stdout.write(process.stdout.isTTY ? clearLine + text : `${text}\n`)
 }
 
@@ -73,13 +72,13 @@ function onFile({ file, wall, processor, counts, failure }) {
   times.push({ file, wall, processor })
   for (const name of Object.keys(total)) total[name] += counts[name] ?? 0
   if (failure === undefined) return
-  failures.push({ file, lines: failure })
-  console.log(`${clearLine}Failed: ${file}`)
+  failed.push(file)
+  // A run that is interrupted must have shown why, so this does not wait for the end.
+  console.log(`${clearLine}\n== ${file}\n${failure.join('\n')}`)
 }
 
 function showResult() {
   process.stdout.write(clearLine)
-  for (const { file, lines } of failures) console.log(`\n== ${file}\n${lines.join('\n')}`)
   if (showsTimes) {
     for (const { file, wall, processor } of times.toSorted((a, b) => b.processor - a.processor)) {
       console.log(`# ${processor.toFixed(1)} s of processor time, ${wall.toFixed(1)} s: ${file}`)
@@ -95,7 +94,7 @@ function showResult() {
   const more = selectFiles(existing, { words, set: 'all' }).length - files.length
   if (more > 0) console.log(`# \`npm test -- --all\` runs ${more} more files.`)
   if (files.length === 0) console.log('No test file has one of these words in its path.')
-  if (failures.length > 0) console.log(`Failed: ${failures.map(({ file }) => file).join(', ')}`)
+  if (failed.length > 0) console.log(`Failed: ${failed.join(', ')}`)
 }
 
 const progress = setInterval(showProgress, progressMs)
@@ -105,4 +104,4 @@ await runJobs(groupFiles(files), availableCores, (group) =>
 )
 clearInterval(progress)
 showResult()
-if (failures.length > 0 || files.length === 0) process.exitCode = 1
+if (failed.length > 0 || files.length === 0) process.exitCode = 1

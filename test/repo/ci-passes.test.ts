@@ -36,6 +36,7 @@ await t.test('--all runs every suite, in its full size', async (t) => {
     'check',
     'docs',
     'test:page',
+    'test:page -- --all',
     'test:released',
     'demo',
     'incident-demo',

@@ -5,9 +5,12 @@ import { readRepositoryFile, repositoryFiles } from '../support/repository.js'
 import { folders, groupFiles, selectFiles } from './runner-scripts.js'
 
 const files = repositoryFiles().filter((file) => /^test\/.*\.test\.ts$/.test(file))
+const isOfPage = (file: string): boolean => file.startsWith('test/web/')
 // A marker in any line counts here, so that a misplaced one fails the first test.
 const marked = (set: string): readonly string[] =>
-  files.filter((file) => new RegExp(`^// *@${set}`, 'm').test(readRepositoryFile(file)))
+  files.filter(
+    (file) => !isOfPage(file) && new RegExp(`^// *@${set}`, 'm').test(readRepositoryFile(file)),
+  )
 const inSet = (set?: string): readonly string[] => selectFiles(files, { words: [], set })
 const all = inSet('all')
 const quick = inSet()
@@ -30,6 +33,13 @@ await t.test(
   },
 )
 
+await t.test('a test of the page runs in each run of CI, unless it is marked slow', async (t) => {
+  t.same(
+    selectFiles(files, { words: ['test/web/'], set: 'integration' }),
+    files.filter((file) => isOfPage(file) && !/^\/\/ *@slow/m.test(readRepositoryFile(file))),
+  )
+})
+
 await t.test(
   'only a test file takes a sample, because the slow set looks nowhere else',
   async (t) => {
@@ -38,8 +48,12 @@ await t.test(
       helpers.filter((file) =>
         /\/thorough\.js'|\bcasesOf\b.*property-seed/.test(readRepositoryFile(file)),
       ),
-      // The second serves the tests of the Python and Go clients, which are in no set.
-      ['test/support/property-seed.ts', 'test/system/clients/receipt-cases.ts'],
+      // The last two serve the tests of the Python and Go clients and of the page, which have steps of their own.
+      [
+        'test/support/property-seed.ts',
+        'test/system/clients/receipt-cases.ts',
+        'test/web/every-screen.ts',
+      ],
     )
   },
 )

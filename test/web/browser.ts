@@ -139,7 +139,7 @@ export async function diffVerified(page: Page): Promise<void> {
 /** Returns the accessibility violations that axe finds, as rule and element. */
 export async function faultsOf(page: Page): Promise<readonly string[]> {
   // The page's content security policy blocks injected script tags, so axe is evaluated directly.
-  await page.evaluate(axe.source)
+  if (!(await page.evaluate<boolean>(`'axe' in window`))) await page.evaluate(axe.source)
   return page.evaluate<string[]>(
     `axe.run(document, { runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'] })
       .then(({ violations }) => violations.flatMap(({ id, nodes }) => nodes.map(({ target }) => id + ' ' + target)))`,

@@ -1,3 +1,4 @@
+// @slow
 /** The changes that follow another, made on the page of a real node: promotions, emergencies, undone rollbacks and redactions. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'

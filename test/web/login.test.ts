@@ -1,3 +1,4 @@
+// @slow
 /** The login in real Chromium. */
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'

@@ -1,3 +1,4 @@
+// @slow
 /** The views of services, with three real nodes and replicas that report through the library. */
 import path from 'node:path'
 import type { Locator } from 'playwright-core'

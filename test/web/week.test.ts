@@ -1,3 +1,4 @@
+// @slow
 /** A week of a colleague who has only a login and a passkey. Commands do only what machines do, and check the results. */
 import { hash } from 'node:crypto'
 import path from 'node:path'
