@@ -3,11 +3,12 @@
  * `node scripts/docs/manifests.js [FOLDER]` writes them, and a test compares them.
  */
 import { execFileSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { format, resolveConfig } from 'prettier'
+import { format } from 'oxfmt'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
+const style = JSON.parse(readFileSync(path.join(root, '.oxfmtrc.json'), 'utf8'))
 const digest = `sha256:${'0'.repeat(64)}`
 const image = `IMAGE@${digest}`
 const settings = [
@@ -70,6 +71,7 @@ for (const [name, [template, shownImage, ...head]] of Object.entries(manifests))
   const made = `Made from cluster/chart/countersign/templates/${template} by scripts/docs/manifests.js.`
   const text = [...head, made].map((line) => `# ${line}\n`).join('') + objects
   const file = path.join(root, 'cluster/kubernetes', name)
-  const formatted = await format(text, { ...(await resolveConfig(file)), filepath: file })
-  writeFileSync(path.join(process.argv[2] ?? path.dirname(file), name), formatted)
+  const { code, errors } = await format(file, text, style)
+  if (errors.length > 0) throw new Error(`${name}: ${errors[0].message}`)
+  writeFileSync(path.join(process.argv[2] ?? path.dirname(file), name), code)
 }

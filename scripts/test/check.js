@@ -11,14 +11,12 @@ const root = path.resolve(import.meta.dirname, '..', '..')
 
 /** The arguments of `node` for each check, the slowest first. */
 const checks = {
-  // The compiler creates much short-lived garbage, and needs a larger heap than Node's default on a small machine.
-  'types and lint':
-    '--max-semi-space-size=64 --max-old-space-size=6144 scripts/test/types-and-lint.js',
-  format: 'node_modules/prettier/bin/prettier.cjs --check --log-level warn .',
-  imports:
-    'node_modules/dependency-cruiser/bin/dependency-cruise.mjs --output-type err-long src cluster test',
+  lint: 'node_modules/oxlint/bin/oxlint --config oxlint.config.js',
+  types: 'scripts/test/types.js',
+  imports: 'scripts/test/imports.js src cluster test',
   generated: 'scripts/docs/generate.js --check',
   'house rules': 'scripts/test/test.js test/repo/',
+  format: 'node_modules/oxfmt/bin/oxfmt --check',
 }
 
 const words = process.argv.slice(2)

@@ -1,27 +1,32 @@
-/** A lint rule: a call may spread only a tuple of fixed length, because about 120,000 arguments overflow the stack. */
-import ts from 'typescript'
+/**
+ * A call in src/ may spread only a tuple of fixed length, because about 120,000 arguments overflow the stack.
+ * This rule needs types, which a plugin of the linter does not get, so types.js runs it.
+ */
+import { SyntaxKind } from 'typescript-native/ast'
+import { ElementFlags } from 'typescript-native/sync'
 
-export const noUnboundedSpread = {
-  meta: {
-    type: 'problem',
-    messages: {
-      unbounded:
-        'A long list overflows the stack here. Pass the list itself, or use maxOf, minOf or pushAll of base/lists.ts.',
-    },
-  },
-  create(context) {
-    const services = context.sourceCode.parserServices
-    const checker = services.program.getTypeChecker()
-    const hasFixedLength = (type) =>
-      type.isUnion()
-        ? type.types.every(hasFixedLength)
-        : checker.isTupleType(type) && (type.target.combinedFlags & ts.ElementFlags.Variable) === 0
-    return {
-      ':matches(CallExpression, NewExpression) > SpreadElement'(node) {
-        if (!hasFixedLength(services.getTypeAtLocation(node.argument))) {
-          context.report({ node, messageId: 'unbounded' })
-        }
-      },
+export const unboundedSpreadMessage =
+  'A long list overflows the stack here. Pass the list itself, or use maxOf, minOf or pushAll of base/lists.ts.'
+
+const calls = [SyntaxKind.CallExpression, SyntaxKind.NewExpression]
+
+function hasFixedLength(type) {
+  if (type.isUnionType()) return type.getTypes().every(hasFixedLength)
+  return (
+    type.isTupleType() &&
+    type.getTarget().elementFlags.every((flags) => (flags & ElementFlags.Variable) === 0)
+  )
+}
+
+/** Returns the spread arguments of the file that break the rule. */
+export function unboundedSpreadsIn(sourceFile, checker) {
+  const spreads = []
+  function visit(node) {
+    if (node.kind === SyntaxKind.SpreadElement && calls.includes(node.parent.kind)) {
+      spreads.push(node)
     }
-  },
+    node.forEachChild(visit)
+  }
+  visit(sourceFile)
+  return spreads.filter(({ expression }) => !hasFixedLength(checker.getTypeAtLocation(expression)))
 }

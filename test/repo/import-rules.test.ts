@@ -1,48 +1,14 @@
 /** Every rule of .dependency-cruiser.cjs reports the file that breaks it. */
-import { execFile } from 'node:child_process'
 import { createRequire } from 'node:module'
-import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { repositoryRoot } from '../support/repository.js'
+import { runIn, writeFiles } from './check-programs.js'
 import { bystanders, violations } from './import-violations.js'
 
 const configFile = path.join(repositoryRoot, '.dependency-cruiser.cjs')
 const { forbidden } = createRequire(import.meta.url)(configFile) as {
   readonly forbidden: readonly { readonly name: string }[]
-}
-
-interface Report {
-  readonly summary: {
-    readonly violations: readonly {
-      readonly from: string
-      readonly to: string
-      readonly rule: { readonly name: string }
-    }[]
-  }
-}
-
-function cruise(directory: string): Promise<Report> {
-  const program = path.join(
-    repositoryRoot,
-    'node_modules/dependency-cruiser/bin/dependency-cruise.mjs',
-  )
-  const parameters = ['--config', configFile, '--output-type', 'json', 'src', 'cluster']
-  return new Promise((resolve, reject) => {
-    execFile(
-      process.execPath,
-      [program, ...parameters],
-      { cwd: directory, maxBuffer: 64 * 1024 * 1024 },
-      // The exit code counts the violations, so an error is what one expects here.
-      (_error, stdout, stderr) => {
-        try {
-          resolve(JSON.parse(stdout) as Report)
-        } catch {
-          reject(new Error(stderr))
-        }
-      },
-    )
-  })
 }
 
 await t.test('every import rule reports the file that breaks it', async (t) => {
@@ -51,14 +17,12 @@ await t.test('every import rule reports the file that breaks it', async (t) => {
     'package.json': '{ "type": "module" }',
   })
   const files = { ...bystanders, ...Object.fromEntries(violations.map((v) => [v.file, v.content])) }
-  for (const [file, content] of Object.entries(files)) {
-    mkdirSync(path.dirname(path.join(directory, file)), { recursive: true })
-    writeFileSync(path.join(directory, file), content)
-  }
-  const report = await cruise(directory)
-  const reported = new Set(report.summary.violations.map((v) => `${v.rule.name} ${v.from}`))
+  writeFiles(directory, files)
+  const { status, stdout } = runIn(directory, 'scripts/test/imports.js', 'src', 'cluster')
+  t.equal(status, 1)
+  const reported = new Set(stdout.split('\n').map((line) => line.split(' → ')[0]))
   for (const { rule, file } of violations) {
-    t.ok(reported.has(`${rule} ${file}`), `${rule} reports ${file}`)
+    t.ok(reported.has(`${rule}: ${file}`), `${rule} reports ${file}`)
   }
 })
 

@@ -1,9 +1,6 @@
-/** The bans of eslint.config.js report what they forbid, and only there. */
-import { mkdirSync, writeFileSync } from 'node:fs'
-import path from 'node:path'
-import { ESLint } from 'eslint'
+/** The bans of oxlint.config.js report what they forbid, and only there. */
 import t from 'tap'
-import { repositoryRoot } from '../support/repository.js'
+import { lint, runIn, writeFiles } from './check-programs.js'
 import { explaining, pureFolders } from './runner-scripts.js'
 
 /** One line each: the code, and the rule that must report it. */
@@ -34,8 +31,8 @@ const banned: readonly (readonly [code: string, rule: string])[] = [
   ['export async function c3() { return await 1 }', 'no-restricted-syntax'],
   ["export const c4 = () => import('node:fs')", 'no-restricted-syntax'],
   ['export type C5 = Promise<number>', 'no-restricted-syntax'],
-  ["export const d1 = ['b', 'a'].sort()", '@typescript-eslint/require-array-sort-compare'],
-  ['export const d2 = [2, 1].toSorted()', '@typescript-eslint/require-array-sort-compare'],
+  ["export const d1 = ['b', 'a'].sort()", 'typescript/require-array-sort-compare'],
+  ['export const d2 = [2, 1].toSorted()', 'typescript/require-array-sort-compare'],
 ]
 
 /** Banned besides, where results must agree to the last bit. */
@@ -49,43 +46,23 @@ const inexact: readonly (readonly [code: string, rule: string])[] = [
 const bannedEverywhere: readonly (readonly [code: string, rule: string])[] = [
   [
     'async function f1() { return await Promise.resolve(1) }; f1()',
-    '@typescript-eslint/no-floating-promises',
+    'typescript/no-floating-promises',
   ],
   [
     "export const f2 = (x: 'a' | 'b') => { switch (x) { case 'a': return 1 } return 2 }",
-    '@typescript-eslint/switch-exhaustiveness-check',
+    'typescript/switch-exhaustiveness-check',
   ],
-  [
-    "import { Stats } from 'node:fs'; export type F3 = Stats",
-    '@typescript-eslint/consistent-type-imports',
-  ],
-  ['export const f4 = (x: any) => x', '@typescript-eslint/no-explicit-any'],
+  ["import { Stats } from 'node:fs'; export type F3 = Stats", 'typescript/consistent-type-imports'],
+  ['export const f4 = (x: any) => x', 'typescript/no-explicit-any'],
   ['export const f5 = (x: number) => x == 1', 'eqeqeq'],
-  ['export const f6 = (x: number[]) => Math.max(...x)', 'local/no-unbounded-spread'],
-  ['export const f7 = (x: [1, ...1[]]) => new Array(...x)', 'local/no-unbounded-spread'],
   ['export const f8 = { ...{ a: 1, b: 2 }, c: 3 }', 'no-restricted-syntax'],
   ['export const f9 = [...[1, 2], 3]', 'no-restricted-syntax'],
   ['export const [g1, g2] = [1, 2]', 'local/one-assignment'],
+  [
+    'export const g3 = 1 // eslint-disable-line eqeqeq',
+    'Unused eslint-disable directive (no problems were reported).',
+  ],
 ]
-
-async function reported(
-  directory: string,
-  files: readonly string[],
-): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
-  const eslint = new ESLint({
-    cwd: directory,
-    overrideConfigFile: path.join(repositoryRoot, 'eslint.config.js'),
-  })
-  const found = new Map<string, Set<string>>()
-  for (const result of await eslint.lintFiles([...files])) {
-    const name = path.relative(directory, result.filePath)
-    for (const { ruleId, line } of result.messages) {
-      const key = `${name}:${line}`
-      found.set(key, (found.get(key) ?? new Set()).add(ruleId ?? 'parse error'))
-    }
-  }
-  return found
-}
 
 const fileOf = (rows: readonly (readonly [string, string])[]) =>
   rows.map(([code]) => code).join('\n') + '\nexport {}\n'
@@ -112,13 +89,8 @@ await t.test('what a pure folder must not do is reported', async (t) => {
     'src/server/node/fine.ts': fileOf(all),
     'src/server/node/bad.ts': fileOf(bannedEverywhere),
   }
-  for (const [file, source] of Object.entries(sources)) {
-    mkdirSync(path.dirname(path.join(directory, file)), { recursive: true })
-    writeFileSync(path.join(directory, file), source)
-  }
-  const found = await reported(directory, Object.keys(sources))
-  const has = (file: string, n: number, rule: string) =>
-    found.get(`${file}:${n + 1}`)?.has(rule) ?? false
+  const found = lint(directory, sources)
+  const has = (file: string, n: number, rule: string) => found.has(`${file}:${n + 1} ${rule}`)
 
   for (const folder of pure) {
     const rows = exact.includes(folder) ? all : banned
@@ -171,13 +143,45 @@ await t.test('looking for words in a sentence is reported', async (t) => {
   ]
   const lines = [...matching, ...harmless]
   const source = lines.join(';\n')
-  const directory = t.testdir({
-    'tsconfig.json': tsconfig,
-    src: { cli: { 'any.ts': source }, base: { refusals: { 'read-texts.ts': source } } },
-  })
-  const files = ['src/cli/any.ts', 'src/base/refusals/read-texts.ts']
-  const found = await reported(directory, files)
+  const files = { 'src/cli/any.ts': source, 'src/base/refusals/read-texts.ts': source }
+  const found = lint(t.testdir({ 'tsconfig.json': tsconfig }), files)
   const reportedIn = (file: string): readonly string[] =>
-    lines.filter((_, n) => found.get(`${file}:${n + 1}`)?.has('local/no-sentence-matching'))
-  t.same(files.map(reportedIn), [matching, []])
+    lines.filter((_, n) => found.has(`${file}:${n + 1} local/no-sentence-matching`))
+  t.same(Object.keys(files).map(reportedIn), [matching, []])
 })
+
+await t.test(
+  'type errors are reported, and in src/ the spread of a list of any length',
+  async (t) => {
+    const source = [
+      'export const a: number = null',
+      'export const b = (x: number[]) => Math.max(...x)',
+      'export const c = (x: [1, ...1[]]) => new Array(...x)',
+      'export const d = (x: [1] | 1[]) => Math.max(...x)',
+      'export const e = (x: [1] | [2, 3]) => Math.max(...x)',
+      'export const f = (x: number[]) => [...x]',
+    ].join('\n')
+    const directory = t.testdir()
+    writeFiles(directory, {
+      'tsconfig.json': '{ "exclude": ["src/web"] }',
+      'src/web/tsconfig.json': '{}',
+      'src/a.ts': source,
+      'src/web/a.tsx': source,
+      'test/a.ts': source,
+    })
+    const { status, stdout } = runIn(directory, 'scripts/test/types.js')
+    const found = [...stdout.matchAll(/^(.+)\((\d+),\d+\): error (\S+):/gm)]
+    const spreadsIn = (file: string) => [2, 3, 4].map((n) => `${file} ${n} no-unbounded-spread`)
+    t.same(
+      found.map((match) => match.slice(1).join(' ')),
+      [
+        'src/a.ts 1 TS2322',
+        'test/a.ts 1 TS2322',
+        ...spreadsIn('src/a.ts'),
+        'src/web/a.tsx 1 TS2322',
+        ...spreadsIn('src/web/a.tsx'),
+      ],
+    )
+    t.equal(status, 1)
+  },
+)

@@ -1,18 +1,8 @@
 /** The linter splits several assignments in one statement, unless that could change what they do. */
-import { ESLint } from 'eslint'
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
 import t from 'tap'
-import { repositoryRoot } from '../support/repository.js'
-
-const eslint = new ESLint({
-  cwd: repositoryRoot,
-  fix: ({ ruleId }) => ruleId === 'local/one-assignment',
-})
-
-async function outcomeOf(code: string): Promise<string> {
-  const [result] = await eslint.lintText(code, { filePath: 'scripts/example.js' })
-  if (result!.messages.some(({ ruleId }) => ruleId === 'local/one-assignment')) return 'refused'
-  return result!.output?.replaceAll('\n', ' ') ?? 'allowed'
-}
+import { lint } from './check-programs.js'
 
 await t.test('several assignments are split, refused or allowed', async (t) => {
   const cases: readonly (readonly [code: string, outcome: string])[] = [
@@ -30,5 +20,13 @@ await t.test('several assignments are split, refused or allowed', async (t) => {
     ['const [a, b] = pair', 'allowed'],
     ['const [a, b] = [c, ...d]', 'allowed'],
   ]
-  for (const [code, outcome] of cases) t.equal(await outcomeOf(code), outcome, code)
+  const directory = t.testdir()
+  // No other rule that has a fix is on for `.mjs` files.
+  const files = Object.fromEntries(cases.map(([code], n) => [`${n}.mjs`, code]))
+  const found = lint(directory, files, '--fix')
+  for (const [n, [code, outcome]] of cases.entries()) {
+    const fixed = readFileSync(path.join(directory, `${n}.mjs`), 'utf8').replaceAll('\n', ' ')
+    const isRefused = found.has(`${n}.mjs:1 local/one-assignment`)
+    t.equal(isRefused ? 'refused' : fixed === code ? 'allowed' : fixed, outcome, code)
+  }
 })

@@ -2,8 +2,8 @@
  * `npm run fit-prior -- DIR/jit` fits a model on all projects of that folder and writes
  * src/domain/risk/models/code-change-model.ts. A cluster starts with this model, and `propose --deploy` uses it.
  */
-import { writeFileSync } from 'node:fs'
-import { format, resolveConfig } from 'prettier'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { format, type FormatConfig } from 'oxfmt'
 import { changeFeatures } from '../../../src/domain/risk/models/features.js'
 import { readProjects } from './jit-data.js'
 import { fitPrior } from './prior-fit.js'
@@ -31,4 +31,5 @@ const file = 'src/domain/risk/models/code-change-model.ts'
 const text = `/** Written by \`npm run fit-prior\`. Do not edit. */
 export const codeChangeModel = ${JSON.stringify(model)} as const
 `
-writeFileSync(file, await format(text, { ...(await resolveConfig(file)), filepath: file }))
+const style = JSON.parse(readFileSync('.oxfmtrc.json', 'utf8')) as FormatConfig
+writeFileSync(file, (await format(file, text, style)).code)

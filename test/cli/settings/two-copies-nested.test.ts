@@ -70,6 +70,7 @@ class History {
         this.#held.push({ person, file, copy, edited: new Set(), isFresh: person === 'bob' })
       }
     }
+    /* eslint-disable @typescript-eslint/unbound-method -- A move is called with `this`. */
     const moves = [
       this.#edit,
       this.#edit,
@@ -82,6 +83,7 @@ class History {
       this.#rollBack,
       this.#clone,
     ]
+    /* eslint-enable @typescript-eslint/unbound-method */
     for (let step = 0; step < steps; step += 1) {
       const move = this.#random.pick(moves)
       const held = this.#random.pick(this.#held)

@@ -75,6 +75,7 @@ class History {
       if (name === 'alice') await this.#shop.approve(await copy.propose())
       else succeeded(await copy.run(`drift --identity ${this.#shop.identityFile}`))
     }
+    /* eslint-disable @typescript-eslint/unbound-method -- A move is called with `this`. */
     const moves = [
       this.#edit,
       this.#edit,
@@ -94,6 +95,7 @@ class History {
       for (const move of [this.#pull, this.#import]) await this.#move(move, person)
       for (const changeId of this.#open.keys()) await this.#activate(changeId)
     }
+    /* eslint-enable @typescript-eslint/unbound-method */
     for (const person of this.#people) {
       succeeded(
         await person.copy.run(`pull --use-cluster ${below} --identity ${this.#shop.identityFile}`),

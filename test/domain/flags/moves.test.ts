@@ -29,6 +29,7 @@ const context = fc.record(
   ),
 )
 const contexts = fc
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- `sample` ignores the plugin that replaces `unbiased`.
   .sample(context, { numRuns: 10_000, seed: 1, unbiased: true })
   .map((one, n) => ({ ...one, targetingKey: `user-${n}` }))
 const users = contexts.map((one) => new User(one))

@@ -71,7 +71,7 @@ await t.test('property: any JSON document reads as itself', async (t) => {
       ? Math.abs(value) <= Number.MAX_SAFE_INTEGER && !Object.is(value, -0)
       : value === null || typeof value !== 'object' || Object.values(value).every(isExact)
   fc.assert(
-    fc.property(fc.jsonValue({ maxDepth: 4, noUnicodeString: false }).filter(isExact), (value) => {
+    fc.property(fc.jsonValue({ maxDepth: 4, stringUnit: 'binary' }).filter(isExact), (value) => {
       const parsed = parseYaml(JSON.stringify(value, null, 1))
       if (parsed.kind === 'error') return /surrogate/.test(parsed.message)
       return isDeepStrictEqual(parsed.value, value)
