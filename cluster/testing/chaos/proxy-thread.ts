@@ -9,7 +9,8 @@ import { distPath } from '../harness/program.js'
 
 type Endpoints = Pick<FaultProxyOptions, 'host' | 'port' | 'target'>
 export type ProxyOrder = { readonly link: string } & (
-  { readonly open: Endpoints } | { readonly set: LinkFault }
+  | { readonly open: Endpoints }
+  | { readonly set: LinkFault }
 )
 
 export interface ProxyRequest {

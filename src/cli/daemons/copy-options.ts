@@ -29,29 +29,27 @@ const commandNouns = { edge: 'edge', admission: 'webhook' } as const
 type CopyCommand = keyof typeof commandNouns
 
 export function addCopyOptions(command: Command, holder: CopyCommand): Command {
-  return (
-    command
-      // Not a `requiredOption`, because commander would require it of the subcommands too.
-      .option(
-        '--data <dir>',
-        `data folder, created if missing (default: ${holder} in the cluster folder)`,
-      )
-      .option(
-        '--join <addresses>',
-        `upstreams: client addresses of nodes or ${holder === 'edge' ? 'other ' : ''}edges, separated by commas`,
-      )
-      .option(
-        '--genesis <file>',
-        `genesis.json of the cluster; the ${commandNouns[holder]} verifies changes against it`,
-      )
-      .option('--ca <file>', 'CA certificate of the upstreams (PEM)')
-      .option(
-        '--policy <file>',
-        'trust policy to use instead of the nodes in genesis (tlog-policy format)',
-      )
-      .option(...restoreOption)
-      .option('--witnessed', 'accept only changes that witnesses have cosigned; needs --policy')
-  )
+  return command
+    // Not a `requiredOption`, because commander would require it of the subcommands too.
+    .option(
+      '--data <dir>',
+      `data folder, created if missing (default: ${holder} in the cluster folder)`,
+    )
+    .option(
+      '--join <addresses>',
+      `upstreams: client addresses of nodes or ${holder === 'edge' ? 'other ' : ''}edges, separated by commas`,
+    )
+    .option(
+      '--genesis <file>',
+      `genesis.json of the cluster; the ${commandNouns[holder]} verifies changes against it`,
+    )
+    .option('--ca <file>', 'CA certificate of the upstreams (PEM)')
+    .option(
+      '--policy <file>',
+      'trust policy to use instead of the nodes in genesis (tlog-policy format)',
+    )
+    .option(...restoreOption)
+    .option('--witnessed', 'accept only changes that witnesses have cosigned; needs --policy')
 }
 
 export async function copyOptionsOf(

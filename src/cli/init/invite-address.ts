@@ -7,7 +7,8 @@ import { isRelayUrl } from '../../client/api/invitations/index.js'
 import { hostPort, isHost } from '../../tasks/provisioning/index.js'
 
 export type InviteAddress =
-  (HostPort & { readonly listen: string }) | { readonly relay: string; readonly port: 0 }
+  | (HostPort & { readonly listen: string })
+  | { readonly relay: string; readonly port: 0 }
 
 const usualPort = 7400
 

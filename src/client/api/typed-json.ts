@@ -4,7 +4,8 @@ import { pasteFaultInJson } from '../../base/pasted-text.js'
 import type { Json } from '../../core/signing/index.js'
 
 type TypedJson =
-  { readonly kind: 'ok'; readonly value: Json } | { readonly kind: 'refused'; readonly why: string }
+  | { readonly kind: 'ok'; readonly value: Json }
+  | { readonly kind: 'refused'; readonly why: string }
 
 /** Matches a string (with its colon if it is a name), a number or a brace in valid JSON. */
 const tokens = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|(-?\d[\d.eE+-]*)|[{}]/g

@@ -47,7 +47,8 @@ export interface ReporterOptions {
   readonly artifact?: string | undefined
   /** Without a key the reports are plain, which only an edge on the same machine accepts. */
   readonly key:
-    (Pick<ReportBody, 'clusterId' | 'person'> & { readonly signer: AsyncSigner }) | undefined
+    | (Pick<ReportBody, 'clusterId' | 'person'> & { readonly signer: AsyncSigner })
+    | undefined
   readonly everyMs: number | undefined
   /** `ask` throws or rejects if the service is unwell. It has as long as a heartbeat, or `withinMs`. */
   readonly health: { readonly ask: () => unknown; readonly withinMs?: number } | undefined

@@ -21,7 +21,8 @@ export interface StoredRecord
   /** The running values. */
   readonly values: readonly (readonly [string, VersionedValue])[]
   readonly good?:
-    (StoredPosition & { readonly edits: StoredEdits; readonly replacedAtMs: number }) | undefined
+    | (StoredPosition & { readonly edits: StoredEdits; readonly replacedAtMs: number })
+    | undefined
   readonly unconfirmed?: number | undefined
 
   // Releases 0.3 and 0.4 wrote these instead.

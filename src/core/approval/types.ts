@@ -21,7 +21,14 @@ export type Glob = string
 export type Duration = string
 
 export type ChangeKind =
-  'config' | 'policy' | 'identity' | 'schema' | 'node' | 'freeze' | 'rollback' | 'emergency'
+  | 'config'
+  | 'policy'
+  | 'identity'
+  | 'schema'
+  | 'node'
+  | 'freeze'
+  | 'rollback'
+  | 'emergency'
 
 interface Head {
   readonly v: 1

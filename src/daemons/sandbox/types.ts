@@ -2,7 +2,8 @@
 import type { Duplex } from 'node:stream'
 
 export type ListenAddress =
-  { readonly host: string; readonly port: number } | { readonly path: string }
+  | { readonly host: string; readonly port: number }
+  | { readonly path: string }
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
@@ -51,7 +52,9 @@ export interface SandboxCommand {
 }
 
 export type SandboxEnding =
-  { readonly code: number } | { readonly signal: string } | { readonly error: string }
+  | { readonly code: number }
+  | { readonly signal: string }
+  | { readonly error: string }
 
 export interface Running {
   readonly ended: Promise<SandboxEnding>

@@ -24,7 +24,8 @@ export interface NotApproved {
 }
 
 export type EntryVerdict =
-  { readonly kind: 'approved'; readonly deployment: Deployment } | NotApproved
+  | { readonly kind: 'approved'; readonly deployment: Deployment }
+  | NotApproved
 
 export interface DeploymentEntry {
   readonly path: Path

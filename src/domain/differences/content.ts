@@ -28,7 +28,9 @@ export interface SignedRevision {
 
 /** The content that an op writes. `missing` is a detached value that the node did not send. */
 export type WrittenContent =
-  EntryContent | { readonly kind: 'deleted' } | { readonly kind: 'missing'; readonly digest: Hex32 }
+  | EntryContent
+  | { readonly kind: 'deleted' }
+  | { readonly kind: 'missing'; readonly digest: Hex32 }
 
 export function valueIn(content: WrittenContent | undefined): Json | undefined {
   return content !== undefined && 'value' in content ? content.value : undefined

@@ -32,7 +32,8 @@ export const comparedValuesMax = 2000
 
 /** Asks for the values at these paths, or for the first ones under a prefix. */
 export type LayoutQuestion =
-  { readonly paths: readonly string[] } | { readonly prefix: string; readonly limit: number }
+  | { readonly paths: readonly string[] }
+  | { readonly prefix: string; readonly limit: number }
 
 type Asking<Result> = Generator<LayoutQuestion, Result, LayoutValues>
 

@@ -587,7 +587,8 @@ export interface PreviewView extends Pick<
   'warnings' | 'timing' | 'arrival' | 'forecast'
 > {
   readonly result:
-    { readonly kind: 'accepted' } | { readonly kind: 'refused'; readonly refusal: Refusal }
+    | { readonly kind: 'accepted' }
+    | { readonly kind: 'refused'; readonly refusal: Refusal }
   readonly diff: readonly DiffView[]
   readonly rules: readonly EffectiveRule[]
   readonly rulesDigest: Hex32

@@ -98,7 +98,12 @@ export interface TriedChoices {
 
 /** A part of the input that was left out to bound its size, or because not every reader of the report may see it. */
 export type InputLimit =
-  'history' | 'folder' | 'environment' | 'large-values' | 'documents' | 'restricted'
+  | 'history'
+  | 'folder'
+  | 'environment'
+  | 'large-values'
+  | 'documents'
+  | 'restricted'
 
 export interface Subject extends OpenRiskChange {
   /** The paths at which the change writes a sealed value, if any. They are not in `edits`. */

@@ -20,7 +20,8 @@ export interface PeriodAct {
 
 /** A request for a rollback or freeze: a person's with the digest of their reason, or a detector's with its trigger. */
 export type WriteCause = { readonly person: string } & (
-  { readonly digest: string } | { readonly trigger: string }
+  | { readonly digest: string }
+  | { readonly trigger: string }
 )
 
 export interface PeriodWrite {

@@ -55,7 +55,9 @@ export interface ApprovalToConfirm {
 }
 
 export type DeploymentStatus =
-  ApprovedSubject | { readonly kind: 'asked'; readonly change: ChangeView } | Unrequested
+  | ApprovedSubject
+  | { readonly kind: 'asked'; readonly change: ChangeView }
+  | Unrequested
 
 export interface ApprovedSubject {
   readonly kind: 'approved'

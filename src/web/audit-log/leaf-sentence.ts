@@ -8,7 +8,8 @@ type Body = Readonly<Record<string, Json | undefined>>
 
 export function leafSentence({ type, actor, body, subj }: LeafFields): string {
   const sentence = sentences[type] as
-    ((body: Body, actor: string, subj: string) => string) | undefined
+    | ((body: Body, actor: string, subj: string) => string)
+    | undefined
   return sentence?.(body, actor, subj) ?? `${type.replaceAll('_', ' ')}, by ${actor}`
 }
 

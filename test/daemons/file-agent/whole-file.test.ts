@@ -71,8 +71,8 @@ await t.test(
   async (t) => {
     const file = path.join(t.testdir(), 'memory.json')
     const sealedPaths = async (): Promise<string[]> =>
-      [...((await AgentMemory.open(file, [])).configuration?.values ?? [])].flatMap(
-        ([at, value]) => (sealedIn(value) ? at : []),
+      [...((await AgentMemory.open(file, [])).configuration?.values ?? [])].flatMap(([at, value]) =>
+        sealedIn(value) ? at : [],
       )
     const memory = await AgentMemory.open(file, [])
     memory.learn({ revision: 1, values })

@@ -5,7 +5,12 @@
  * the client got no answer. An `info` operation may take effect at any later time, or never.
  */
 export type Json =
-  null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json }
+  | null
+  | boolean
+  | number
+  | string
+  | readonly Json[]
+  | { readonly [name: string]: Json }
 
 export type OperationKind = 'put' | 'get' | 'delete' | 'cas'
 export type OperationStatus = 'ok' | 'fail' | 'info'

@@ -22,7 +22,14 @@ export interface SourceWrite {
 }
 
 export type Omission =
-  'excepted' | 'no-rule' | 'unreadable' | 'not-active' | 'secret' | 'deletion' | 'value' | 'ends'
+  | 'excepted'
+  | 'no-rule'
+  | 'unreadable'
+  | 'not-active'
+  | 'secret'
+  | 'deletion'
+  | 'value'
+  | 'ends'
 
 /** A write is left out unless something shows that the target gets it or has it. */
 export function accountFor(

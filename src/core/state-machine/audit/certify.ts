@@ -33,7 +33,8 @@ const checkpointsKept = 256
 const decoder = new TextDecoder()
 
 export type CheckpointVerdict =
-  { readonly kind: 'ok'; readonly checkpoint: ParsedCheckpoint; readonly note: string } | Refused
+  | { readonly kind: 'ok'; readonly checkpoint: ParsedCheckpoint; readonly note: string }
+  | Refused
 
 export function checkCheckpointEntry(
   state: State,

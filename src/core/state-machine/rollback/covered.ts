@@ -47,7 +47,8 @@ interface Writes {
 export type Covered = Writes | Refused
 
 export type CoveredByGrant =
-  (Writes & { readonly activation: Activation; readonly grant: Grant }) | Refused
+  | (Writes & { readonly activation: Activation; readonly grant: Grant })
+  | Refused
 
 /** The pre-approved rollback. The values of its own plan are new to readers, so every ordinary freeze stops them too. */
 export function findRollback(context: ReadContext, change: ChangeRow): CoveredByGrant {

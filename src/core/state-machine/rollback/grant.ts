@@ -20,7 +20,8 @@ import { inOwnSlice } from '../state/large-change.js'
 import { withTwoForPolicies } from './revocations.js'
 
 export type FoundGrant =
-  { readonly kind: 'granted'; readonly activation: Activation; readonly grant: Grant } | Refused
+  | { readonly kind: 'granted'; readonly activation: Activation; readonly grant: Grant }
+  | Refused
 
 /** Returns the grant as it was signed, if it has not expired, even if something blocks it. */
 export function grantInForce({ state }: ReadContext, change: ChangeRow): FoundGrant {

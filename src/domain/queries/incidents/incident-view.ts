@@ -64,7 +64,14 @@ export interface IncidentStep {
   readonly at: Ms
   readonly index: Revision
   readonly what:
-    'activated' | 'staged' | 'paused' | 'resumed' | 'blamed' | 'asked' | 'frozen' | 'rolled-back'
+    | 'activated'
+    | 'staged'
+    | 'paused'
+    | 'resumed'
+    | 'blamed'
+    | 'asked'
+    | 'frozen'
+    | 'rolled-back'
   /** For `staged`: the stage that began, counted from 0. */
   readonly stage?: number
   /** The people whose signatures caused the step, sorted. */

@@ -50,7 +50,12 @@ export interface ServiceRequests {
  * - `unreached`: no replica of the service has the labels of the first stage.
  */
 export type ForecastLimit =
-  'no-reports' | 'no-rollback' | 'protected' | 'all-at-once' | 'short-stage' | 'unreached'
+  | 'no-reports'
+  | 'no-rollback'
+  | 'protected'
+  | 'all-at-once'
+  | 'short-stage'
+  | 'unreached'
 
 export interface ServiceForecast {
   readonly service: string

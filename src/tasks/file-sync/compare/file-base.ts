@@ -248,7 +248,8 @@ export class FileBase {
 
   async #readCopies(): Promise<readonly string[]> {
     const copies = (await this.#state.read(['copies', this.#below])) as
-      readonly string[] | undefined
+      | readonly string[]
+      | undefined
     return copies?.filter((copy) => existsSync(copy)) ?? []
   }
 

@@ -10,7 +10,10 @@ import { sealedBytes } from '../../../domain/secrets/index.js'
 
 /** A ciphertext shows only that it holds JSON, and how long that is. */
 export type SecretType =
-  'a list' | 'a mapping' | 'a list or a mapping' | 'a number, a list or a mapping'
+  | 'a list'
+  | 'a mapping'
+  | 'a list or a mapping'
+  | 'a number, a list or a mapping'
 
 /** No number has a longer text in JSON. */
 const numberBytesMax = 25

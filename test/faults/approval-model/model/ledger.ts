@@ -79,7 +79,8 @@ export interface Approval {
 }
 
 export type Foundation =
-  { readonly change: number } | { readonly path: string; readonly write: Write | undefined }
+  | { readonly change: number }
+  | { readonly path: string; readonly write: Write | undefined }
 
 /** A deed that is to be checked under these rules and people. The ledger does not have its writes yet. */
 export interface Case {

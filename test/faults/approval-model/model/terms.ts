@@ -2,7 +2,12 @@
 import { isDeepStrictEqual } from 'node:util'
 
 export type Json =
-  null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json }
+  | null
+  | boolean
+  | number
+  | string
+  | readonly Json[]
+  | { readonly [name: string]: Json }
 
 /** What can be wrong with the form of a sealed value. */
 export const misfits = [

@@ -12,7 +12,13 @@ import type { KnownReader } from './known-readers.js'
  * `name-choice`: they would have one name once somebody uses a standing approval.
  */
 type Certainty =
-  'certain' | 'likely' | 'if-environment' | 'if-running' | 'name' | 'name-note' | 'name-choice'
+  | 'certain'
+  | 'likely'
+  | 'if-environment'
+  | 'if-running'
+  | 'name'
+  | 'name-note'
+  | 'name-choice'
 
 /** The deletion of one of two values that clash. */
 export interface Takeover {
