@@ -15,7 +15,14 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { repositoryRoot } from '../../support/repository.js'
 import { commandModule, type Build } from './modules.js'
-import { movedPaths, renamedExports, renamedOptions, repairs, rewordings } from './renamed.js'
+import {
+  movedPaths,
+  renamedExports,
+  renamedOptions,
+  repairs,
+  rewordings,
+  standIns,
+} from './renamed.js'
 
 export function redirect(release: Build, product: Build, folder: string): void {
   const checkout = path.dirname(release.dist)
@@ -25,6 +32,7 @@ export function redirect(release: Build, product: Build, folder: string): void {
   if (product !== release) {
     renameOptions(release, folder)
     reword(release, folder)
+    replaceStandIns(product, folder)
   }
   symlinkSync(path.join(repositoryRoot, 'node_modules'), path.join(folder, 'node_modules'))
   for (const name of ['../package.json', 'bundle', 'commit']) {
@@ -80,6 +88,13 @@ function reword(release: Build, folder: string): void {
       copy,
       parts.map((part, at) => (at % 2 === 1 ? part : replaced(part, pairs))).join(''),
     )
+  }
+}
+
+function replaceStandIns(product: Build, folder: string): void {
+  for (const file of standIns) {
+    const source = JSON.stringify(pathToFileURL(path.join(product.dist, file)))
+    writeFileSync(path.join(folder, 'dist', file), `export * from ${source}`)
   }
 }
 

@@ -23,6 +23,12 @@ export const renamedOptions: readonly string[] = []
 export const movedPaths: readonly (readonly [old: string, now: string])[] = []
 
 /**
+ * Harnesses that stand in for the product's own client and node, and must know the calls that it has gained. The last
+ * release's tests get those of this build, as its users get the client and the node of this build.
+ */
+export const standIns: readonly string[] = ['test/cli/lone-machine.js']
+
+/**
  * Words for people that the last release's tests wait for or take apart, each with the words of this build. Without
  * these, such a test would end early, and its exit codes and fields would not be compared.
  */
@@ -42,6 +48,9 @@ export const repairs: typeof rewordings = [
     'lacks reports": {\n    async arrange({ set }) {',
     'lacks reports": {\n    async arrange({ name, a, set }) { await put(`/sys/services/${name}`, { name, reads: [a], calls: [] });',
   ],
+  // These two play a node older than 0.6, which is no longer served. One of 0.6 honours `within`, and sends `caughtUp`.
+  ['prefix: request.prefix,', 'prefix: request.within?.length ? request.within : request.prefix,'],
+  ['{ kind: "progress", revision }', '{ kind: "progress", revision, caughtUp: true }'],
   // The gate now reads the target's other changes before its own.
   [
     'await (done ??= happens(changeId));',
