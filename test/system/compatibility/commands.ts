@@ -1,6 +1,7 @@
 /** Records the commands that a test runs, in its own process and as child processes. */
 import type { ChildProcess } from 'node:child_process'
 import { subscribe } from 'node:diagnostics_channel'
+import protobuf from 'protobufjs/minimal.js'
 import type { TextSink } from '../../../src/cli/environment.js'
 import type { runCommandLine } from '../../../src/cli/program.js'
 import { addedCommands, addedQuestions, leftToRelease } from './renamed.js'
@@ -18,12 +19,20 @@ export const commands: Command[] = []
 
 type Run = typeof runCommandLine
 
+/**
+ * Both builds register their messages in one table of protobufjs, where those of the release would replace this build's.
+ * So the release gets a new table. Installed packages do not share one, because each bundles its own protobufjs.
+ */
+async function loadBeside(released: string): Promise<Run> {
+  await import('../../../src/wire/index.js')
+  Reflect.deleteProperty(protobuf.roots, 'default')
+  return ((await import(released)) as { readonly runCommandLine: Run }).runCommandLine
+}
+
 /** `released` is the URL of the release's own command. */
 export function recorded(own: Run, released: string): Run {
   return async (argv, environment) => {
-    const run = argv.some((word) => leftToRelease.includes(word))
-      ? ((await import(released)) as { readonly runCommandLine: Run }).runCommandLine
-      : own
+    const run = argv.some((word) => leftToRelease.includes(word)) ? await loadBeside(released) : own
     const command: Command = { argv, writes: [] }
     if (!addedCommands.includes(argv.find((word) => !word.startsWith('-')) ?? ''))
       commands.push(command)
