@@ -19,6 +19,13 @@ export const commands: Command[] = []
 
 type Run = typeof runCommandLine
 
+/** The help of an added command counts as added too. */
+function isAdded(argv: readonly string[]): boolean {
+  const words = argv.filter((word) => !word.startsWith('-'))
+  const line = `${(words[0] === 'help' ? words.slice(1) : words).join(' ')} `
+  return addedCommands.some((name) => line.startsWith(`${name} `))
+}
+
 /**
  * Both builds register their messages in one table of protobufjs, where those of the release would replace this build's.
  * So the release gets a new table. Installed packages do not share one, because each bundles its own protobufjs.
@@ -34,8 +41,7 @@ export function recorded(own: Run, released: string): Run {
   return async (argv, environment) => {
     const run = argv.some((word) => leftToRelease.includes(word)) ? await loadBeside(released) : own
     const command: Command = { argv, writes: [] }
-    if (!addedCommands.includes(argv.find((word) => !word.startsWith('-')) ?? ''))
-      commands.push(command)
+    if (!isAdded(argv)) commands.push(command)
     const sink = (to: Stream): TextSink => ({
       ...environment[to],
       write(text) {

@@ -51,6 +51,16 @@ export const repairs: typeof rewordings = [
   // These two play a node older than 0.6, which is no longer served. One of 0.6 honours `within`, and sends `caughtUp`.
   ['prefix: request.prefix,', 'prefix: request.within?.length ? request.within : request.prefix,'],
   ['{ kind: "progress", revision }', '{ kind: "progress", revision, caughtUp: true }'],
+  // This internal function has gained a dry run.
+  [
+    'dropClusterNode(path.join(workingDirectory, "d"),',
+    'dropClusterNode({ directory: path.join(workingDirectory, "d"), isDryRun: false },',
+  ],
+  // After a refused `init`, the example would found a cluster of its own, and never print what the test waits for.
+  [
+    '`--node=node-1=${host}`, ...options);',
+    '`--node=node-1=${host}`, ...options); if (!existsSync(path.join(cwd, ".countersign"))) throw new Error("init has failed");',
+  ],
   // The gate now reads the target's other changes before its own.
   [
     'await (done ??= happens(changeId));',
@@ -59,7 +69,7 @@ export const repairs: typeof rewordings = [
 ]
 
 /** Commands that the last release lacks. Its tests that go through all commands run these too. */
-export const addedCommands: readonly string[] = []
+export const addedCommands: readonly string[] = ['federation follow']
 
 /** The beginnings of questions that the last release did not ask, each with the answer that keeps its behaviour. */
 export const addedQuestions: readonly (readonly [question: string, answer: string])[] = [
