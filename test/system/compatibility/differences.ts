@@ -13,7 +13,7 @@ export const differences: readonly Difference[] = [
   {
     file: 'test/cli/changes/late-rollback.test.ts',
     tests: {
-      'a new secret survives a rollback, or gives it up': [32, 32, 32, 136],
+      'a new secret survives a rollback, or gives it up': [0, 32, 32, 32, 136],
     },
     corrected: 'has no pre-approved rollback',
   },
@@ -34,7 +34,7 @@ export const differences: readonly Difference[] = [
   {
     file: 'test/cli/changes/risk-before-signing.test.ts',
     tests: {
-      'nodes that are older, or cannot say, keep nobody from proposing': [136, 140],
+      'nodes that are older, or cannot say, keep nobody from proposing': [0, 136, 140],
     },
     corrected: 'Programs older than 0.6 are no longer served.',
   },
@@ -119,8 +119,8 @@ export const differences: readonly Difference[] = [
   {
     file: 'test/cli/deployments/linked.test.ts',
     tests: {
-      'an old job fails once a newer version has reached both targets': [399],
-      'an old job fails once a newer version has reached production': [399],
+      'an old job fails once a newer version has reached both targets': [0, 399],
+      'an old job fails once a newer version has reached production': [0, 399],
     },
     corrected: '`gate` exits with 19 for an [older build]',
   },
@@ -180,6 +180,13 @@ export const differences: readonly Difference[] = [
     corrected: 'Let a script approve each one that they print.',
   },
   {
+    file: 'test/cli/people/key-folders.test.ts',
+    tests: {
+      'the key of an edge is not said to propose what it likes': [0],
+    },
+    corrected: 'It therefore leaves no entry in the audit log, and its error has no `logIndex`.',
+  },
+  {
     file: 'test/cli/people/security-key.test.ts',
     tests: {
       'below feature level 10 the refusal names the level': [0],
@@ -187,16 +194,23 @@ export const differences: readonly Difference[] = [
     corrected: 'is too low for gets `FEATURE_LEVEL`',
   },
   {
+    file: 'test/cli/policies/round-trip.test.ts',
+    tests: {
+      'a file that would undo a later change, or add a twin, gets a warning': [0],
+    },
+    corrected: 'gets `EDIT_CONFLICT` if the policy has changed since',
+  },
+  {
     file: 'test/cli/policies/schema.test.ts',
     tests: {
-      'a cluster below level 12 is named as the obstacle': [140],
+      'a cluster below level 12 is named as the obstacle': [0, 140],
     },
     corrected: 'is too low for gets `FEATURE_LEVEL`',
   },
   {
     file: 'test/cli/policies/schema.test.ts',
     tests: {
-      'schema check and drift name the values that they may not read': [241],
+      'schema check and drift name the values that they may not read': [0, 241],
     },
     corrected: '`get --format`, `drift` and `propose --delete PREFIX/` exit with 5',
   },
@@ -247,7 +261,7 @@ export const differences: readonly Difference[] = [
     file: 'test/cli/settings/added-settings.test.ts',
     tests: {
       'where older readers can follow, the second author is warned, and a copy keeps both': [
-        166, 166,
+        0, 166, 166,
       ],
     },
     corrected: 'works alike in every cluster',
@@ -283,16 +297,16 @@ export const differences: readonly Difference[] = [
   {
     file: 'test/cli/settings/layouts.test.ts',
     tests: {
-      'import names what stays without --prune, and what a shell reads differently': [265],
+      'import names what stays without --prune, and what a shell reads differently': [0, 265],
     },
     corrected: 'that a shell would expand',
   },
   {
     file: 'test/cli/settings/older-cluster.test.ts',
     tests: {
-      'TOML, .cnf and .cfg files of a folder stay left out': [48, 54, 55],
-      'an empty section is stored only with --format ini': [65, 66, 67],
-      'a lost order is a warning that names --keep-order, and no drift': [73, 74, 75, 77],
+      'TOML, .cnf and .cfg files of a folder stay left out': [0, 0, 48, 54, 55],
+      'an empty section is stored only with --format ini': [0, 65, 66, 67],
+      'a lost order is a warning that names --keep-order, and no drift': [0, 0, 73, 74, 75, 77],
       'below level 15, a layout over a narrower rule is left out, with a warning': [35],
       'below level 15, marks have the form that older readers follow': [97],
     },
@@ -348,9 +362,15 @@ export const differences: readonly Difference[] = [
   {
     file: 'test/cli/standing/flags.test.ts',
     tests: {
-      'steps and a kill switch are approved once, and used by one word': [46, 46],
-      'steps never bring back rules that were changed after their approval': [154, 156],
-      'a restricted flag gets a kill switch, and no steps that would show its rules': [243, 243],
+      'steps and a kill switch are approved once, and used by one word': [0, 46, 46],
+      'steps never bring back rules that were changed after their approval': [0, 0, 154, 156],
+      'a restricted flag gets a kill switch, and no steps that would show its rules': [
+        0, 0, 243, 243,
+      ],
+      'a kill switch skips the stages that the steps go through': [0],
+      'a flag with texts is found again after its kill switch': [0],
+      'the end of a temporary change does not bring its rules back later': [0],
+      'a flag that was imported as a folder takes the same words': [0],
     },
     corrected: 'A step names a share and holds no copy of its flag',
   },
@@ -364,7 +384,7 @@ export const differences: readonly Difference[] = [
   {
     file: 'test/cli/standing/flags.test.ts',
     tests: {
-      'a malformed flag is refused before anybody signs': [223],
+      'a malformed flag is refused before anybody signs': [0, 223],
     },
     corrected: "another product's flag is refused under `flags/`",
   },
@@ -386,23 +406,46 @@ export const differences: readonly Difference[] = [
     file: 'test/cli/values/history.test.ts',
     tests: {
       'history goes by the time of effect, with an older node': [
-        87, 87, 87, 87, 87, 87, 88, 89, 90,
+        0, 0, 87, 87, 87, 87, 87, 87, 88, 89, 90,
       ],
     },
     corrected: 'Programs older than 0.6 are no longer served.',
   },
   {
+    file: 'test/daemons/file-agent/file-agent.test.ts',
+    tests: {
+      'run: [./missing]': [548, 549],
+      "run: ['false']": [548, 549],
+      "run: ['true'], copy: [missing]": [548, 549],
+    },
+    corrected: 'installs nothing that its `check` has not passed',
+  },
+  {
+    file: 'test/daemons/file-agent/file-agent.test.ts',
+    tests: {
+      'a file that would become empty is reported, and a warning comes once': [687],
+    },
+    corrected: '`{{ if }}` is false for `0`, an empty value, `false` and `off`.',
+  },
+  {
     file: 'test/system/process/example-service.test.ts',
     tests: {
-      'a cluster from before trials starts without the service': [112],
+      'a cluster from before trials starts without the service': [35],
     },
     corrected: '`init --feature-level` is gone',
   },
   {
     file: 'test/system/process/exec.test.ts',
     tests: {
-      'a prefix without values is named, and the program starts': [334],
+      'a prefix without values is named, and the program starts': [0, 334],
     },
     corrected: 'fails if a prefix on its command line has no values',
+  },
+  {
+    file: 'test/system/process/exec.test.ts',
+    tests: {
+      'a key file that is missing is named': [0],
+    },
+    corrected: 'A `--key` file that does not exist is an error.',
   },
 ]

@@ -51,6 +51,14 @@ export const repairs: typeof rewordings = [
   // These two play a node older than 0.6, which is no longer served. One of 0.6 honours `within`, and sends `caughtUp`.
   ['prefix: request.prefix,', 'prefix: request.within?.length ? request.within : request.prefix,'],
   ['{ kind: "progress", revision }', '{ kind: "progress", revision, caughtUp: true }'],
+  // `{{ if }}` is now false for these texts, so the file would be empty from the start, and never become so.
+  ['hearing(standing("off"))', 'hearing(standing("on"))'],
+  ['[batchOf("no"), batchOf(false)]', '[batchOf("yes"), batchOf(false)]'],
+  // A verdict comes up to half a second after the failure, so the release shows its fields only by chance. This build must.
+  [
+    'await reported(id, "the health check failed with exit code 1");',
+    `await reported(id, "the health check failed with exit code 1"); await reported(id, '"verdict"');`,
+  ],
   // This internal function has gained a dry run.
   [
     'dropClusterNode(path.join(workingDirectory, "d"),',
