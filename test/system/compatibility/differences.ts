@@ -417,6 +417,7 @@ export const differences: readonly Difference[] = [
       'run: [./missing]': [548, 549],
       "run: ['false']": [548, 549],
       "run: ['true'], copy: [missing]": [548, 549],
+      'a check that does not work here keeps no files from the service': [0],
     },
     corrected: 'installs nothing that its `check` has not passed',
   },
