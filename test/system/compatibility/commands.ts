@@ -121,7 +121,8 @@ export function fieldsOf(some: readonly Command[]): string[] {
 function fieldsIn(value: unknown, at: string): string[] {
   if (typeof value !== 'object' || value === null) return []
   return Object.entries(value).flatMap(([key, inner]) => {
-    const field = `${at}.${isFieldName(key) ? key : '*'}`
+    // `states` counts replicas by their state, and a poll sees a passing one only by chance.
+    const field = `${at}.${isFieldName(key) && !at.endsWith('.adoption.states') ? key : '*'}`
     return [field, ...fieldsIn(inner, field)]
   })
 }
