@@ -1,4 +1,4 @@
-// @integration
+// @slow
 /**
  * Two people edit their own copies of one file, while a pipeline and rollbacks change the cluster. A model that knows
  * every secret says what each command must do. COPY_SEEDS=N tries more histories, and COPY_SEED=N one.
@@ -9,7 +9,6 @@ import t from 'tap'
 import { jsonOf, type SettingsFormat } from '../../../src/domain/formats/index.js'
 import { parseValues } from '../../../src/domain/formats/settings/read-values.js'
 import { SeededRandom } from '../../support/random.js'
-import { isThorough } from '../../support/thorough.js'
 import type { Ran } from '../terminal.js'
 import { changeOf, Shop, succeeded, type Copy } from './two-copies.js'
 
@@ -337,7 +336,7 @@ const namesIn = (paths: unknown): readonly string[] =>
 const seen = new Set<string>()
 const folder = t.testdir({})
 const formats = Object.keys(writers) as SettingsFormat[]
-const { COPY_SEED, COPY_SEEDS = formats.length * (isThorough ? 3 : 1) } = process.env
+const { COPY_SEED, COPY_SEEDS = formats.length * 3 } = process.env
 const seeds = COPY_SEED
   ? [Number(COPY_SEED)]
   : Array.from({ length: Number(COPY_SEEDS) }, (_, at) => at)

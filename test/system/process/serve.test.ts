@@ -1,4 +1,4 @@
-// @integration
+// @slow
 /** Real programs get flags and values from the local port of `exec` and of the file agent. */
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

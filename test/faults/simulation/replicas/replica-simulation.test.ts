@@ -4,6 +4,8 @@
  * and FLEET_PREFIXES=1 or 2 how many prefixes a service reads.
  */
 import t from 'tap'
+import { casesOf } from '../../../support/property-seed.js'
+import { isThorough } from '../../../support/thorough.js'
 import { play } from './play.js'
 import { scenarioOf, withSharing } from './scenario.js'
 import { shortestStory } from './shrink.js'
@@ -36,8 +38,8 @@ function seedsAt(level: Level, isSharing: boolean): ReadonlySet<number> {
   if (replay !== undefined) return new Set([Number(replay)])
   return new Set(
     level === 'real'
-      ? upTo(Number(count ?? (isSharing ? 4 : 12)))
-      : [...upTo(Number(count ?? 60)), ...(isSharing ? tellingWithSharing : telling)],
+      ? upTo(Number(count ?? casesOf(isSharing ? 4 : 12)))
+      : [...upTo(Number(count ?? casesOf(60))), ...(isSharing ? tellingWithSharing : telling)],
   )
 }
 
@@ -71,7 +73,7 @@ for (const { level, prefixes } of runs) {
         [],
         `FLEET_LEVEL=${level} FLEET_PREFIXES=${prefixes} FLEET_SEED=n repeats one of these`,
       )
-      if (level === 'real' && isUsualRun && !isSharing)
+      if (level === 'real' && isUsualRun && isThorough && !isSharing)
         t.strictSame([...missing], [], 'the cluster has accepted every kind of action')
     },
   )

@@ -1,4 +1,4 @@
-// @integration
+// @slow
 /** What replicas and nodes do when requests fail or are slow, and all replicas have the change. */
 import t from 'tap'
 import { durationBoundsMs } from '../../../../src/core/approval/index.js'

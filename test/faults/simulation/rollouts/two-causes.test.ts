@@ -1,4 +1,4 @@
-// @integration
+// @slow
 /** What the nodes do and say when replicas fail with a change that they had run well, or for a second reason. */
 import t from 'tap'
 import { minute } from '../../../support/state-machine/harness.js'
