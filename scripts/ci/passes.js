@@ -3,7 +3,7 @@
  *
  * Each step is a command that a developer can also run. Among steps that need equal room, the earlier starts first.
  * - `npm`: the arguments of npm, divided by spaces. A step without an npm script has a whole `command` instead.
- * - `cores`, `isBackground`: how it shares the machine (../test/scheduler.js).
+ * - `cores`, `isBackground`, `seconds`: how it shares the machine (../test/scheduler.js).
  * - `tools`: what must be installed first (tools.js).
  */
 
@@ -62,7 +62,7 @@ export const passes = {
 
   models: { steps: [
     // The mutants give their own processes time limits, so they cannot wait in the background.
-    { name: 'mutants of the approval rules', npm: 'run mutants:approval', cores: 1 },
+    { name: 'mutants of the approval rules', npm: 'run mutants:approval', cores: 1, seconds: 600 },
     { name: 'mutants of Raft', npm: 'run mutants -- --ten --seeds 0 --jobs 1', cores: 1 },
     { name: 'approval model', npm: 'test -- test/faults/approval-model/', ...background },
     // Most seeds simulate only the Raft core, which is faster.
