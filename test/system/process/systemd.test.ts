@@ -114,7 +114,9 @@ await t.test(
       const words = line.split(/ +/).map((word) => word.replace(/\/(etc|var)\//, `${folder}$&`))
       const { stderr } = await runProgram(words)
       t.match(stderr, '/etc/countersign/', 'the command only lacks its files')
-      t.notMatch(stderr, 'USAGE')
+      // A courier takes its routes from its files, so without them it asks for arguments.
+      if (kind === 'courier') t.match(stderr, 'is not the folder of a courier')
+      else t.notMatch(stderr, 'USAGE')
     }
   },
 )
