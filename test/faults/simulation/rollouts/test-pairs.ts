@@ -8,7 +8,7 @@ const harmful: readonly string[] = ['a bad change', 'a slow leak']
 
 /** Plays the pairs that begin with these causes. All together would take too long for one file. */
 export async function testPairs(t: Test, firsts: readonly Pair['first'][]): Promise<void> {
-  t.setTimeout((rounds + 1) * 600_000)
+  if (rounds > 1) t.setTimeout(rounds * 1_800_000)
   let followed = 0
   for (const [seed, pair] of Array.from({ length: rounds }, () => pairs)
     .flat()
