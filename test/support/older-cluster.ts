@@ -55,7 +55,8 @@ export async function editGenesis(
   }
 }
 
-function olderGenesis(genesis: Genesis, level: number): Genesis {
+export function olderGenesis(genesis: Genesis, level: number): Genesis {
+  if (level === featureLevelMax) return genesis
   const { people, policies, floor: minimum } = genesis
   const older = {
     ...genesis,

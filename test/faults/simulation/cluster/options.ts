@@ -61,7 +61,7 @@ export interface ClusterOptions extends DiskOptions, Omit<LinkOptions, 'checksId
   readonly replaceDiskEveryMs: number
   /** A machine that the cluster can spare goes down, for good or until it is far behind. */
   readonly lossEveryMs: number
-  /** The cluster starts at feature level 1, and its nodes are upgraded one by one. */
+  /** The cluster starts at feature level 1 with the oldest build that is served, and its nodes are upgraded one by one. */
   readonly upgradeEveryMs: number
   /** The rates of monotonic clocks deviate by up to this fraction. */
   readonly clockDrift: number

@@ -22,6 +22,7 @@ import {
   type Signer,
   type Verify,
 } from '../../../../src/core/signing/index.js'
+import { olderGenesis } from '../../../support/older-cluster.js'
 import { dishonestPeople, withDishonest } from './dishonest/genesis.js'
 import { rememberedVerify } from './remembered-verify.js'
 
@@ -123,7 +124,7 @@ export function initialCluster(
   }))
   const example = exampleGenesisPlan(keys)
   const founding = sponsor === null ? example : withDishonest(example, sponsor)
-  const made = { ...makeGenesis(founding, nodes, epochMs), featureLevel }
+  const made = olderGenesis(makeGenesis(founding, nodes, epochMs), featureLevel)
   const decoded = decodeGenesis(encodeCanonical(made as unknown as Json))
   if (decoded.kind === 'refused') throw new Error(decoded.refusal.message)
   founded.set(name, decoded)

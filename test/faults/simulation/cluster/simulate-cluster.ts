@@ -9,6 +9,7 @@ import {
   type Operation,
 } from '../../../../cluster/testing/chaos/linearizability/index.js'
 import type { NodeStatus, PeerHello } from '../../../../src/server/node/ports/index.js'
+import { oldestPeer } from '../../../../src/server/node/transport/options.js'
 import { membersOf } from '../../../../src/core/raft/index.js'
 import { chooseFrozen } from '../surviving-majority.js'
 import { EventDigest } from '../digest.js'
@@ -145,7 +146,7 @@ class ClusterSimulation {
     const disks = new Map<string, Server['disk']>()
     this.oracles = new Oracles(disks, this.ledger)
     const isUpgraded = options.upgradeEveryMs > 0
-    const build = isUpgraded ? 1 : featureLevelMax
+    const build = isUpgraded ? oldestPeer.featureLevelMax : featureLevelMax
     // The dishonest users have a separate stream, so that they do not shift the seed's other draws.
     const plot = new SeededRandom(options.seed ^ 0xbad)
     const sponsor = options.dishonest ? plot.pick([member, 'alice']) : null
