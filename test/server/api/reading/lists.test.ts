@@ -159,7 +159,8 @@ await t.test('a filter that matches nothing takes steps, and old changes are fou
       filter,
       ({ changeId }) => changeId,
     )
-  t.strictSame([...page({ limit: 10, author: 'bob' })], [0], 'one pause in 300 lines')
+  t.strictSame([...page({ limit: 10, states: ['ACTIVE'] })], [0], 'one pause in 300 lines')
+  t.strictSame([...page({ limit: 10, author: 'bob' })], [], 'an author has a list of their own')
   t.strictSame(atOnce(page({ limit: 10, prefix: '/prod/0' })), [ids[0]])
   t.strictSame(atOnce(page({ limit: 1000, idPrefix: 'abcd' })), ids.toReversed())
   t.end()
