@@ -51,7 +51,7 @@ export class ChangeRequests {
   #tests = new HarmTests()
   /** One relay could hide any harm in the sum by invented requests, so the replicas of each signer are tested too. */
   #testsBySigner = new Map<Id, HarmTests>()
-  #replicas = { replicasWith: 0, replicasWithout: 0 }
+  readonly #replicas = { replicasWith: 0, replicasWithout: 0 }
   #before = noTraffic
   #isCompared = false
   #harmedSince: Ms | undefined
@@ -77,13 +77,15 @@ export class ChangeRequests {
       this.#pastOfOthers ??= sumTraffic(groups.without.map(({ past }) => past))
     const own = changed.flatMap(({ latest }) => latest ?? [])
     const others = groups.without.flatMap(({ latest }) => latest ?? [])
-    this.#replicas = { replicasWith: own.length, replicasWithout: others.length }
+    const areWarmingUp = others.length === 0 && groups.without.some((one) => one.isWarmingUp)
+    this.#replicas.replicasWith = own.length
+    if (!areWarmingUp)
+      this.#replicas.replicasWithout = others.filter((one) => one.requests > 0).length
     if (own.length === 0) return
     const without = sumTraffic(others)
     this.#before = sumTraffic(changed.map((replica) => this.#pasts.get(replica) ?? noTraffic))
     if (this.#intervals.push({ at, with: sumTraffic(own), without }) > intervalsKept)
       this.#intervals.shift()
-    const areWarmingUp = others.length === 0 && groups.without.some((one) => one.isWarmingUp)
     const usual = this.#pastOfOthers ?? noTraffic
     this.#test(groups.with, { latest: without, usual, areWarmingUp }, applied)
     this.#harmedSince = this.#harm && (this.#harmedSince ?? at - intervalMs)

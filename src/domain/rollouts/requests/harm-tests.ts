@@ -7,7 +7,7 @@ import {
   slownessAgainst,
   usualErrorRate,
 } from './evidence.js'
-import { doubtfulAt, evidenceMax, SequentialTest } from './sequential-test.js'
+import { doubtfulAt, SequentialTest } from './sequential-test.js'
 import { addTraffic, meanDoublings, noTraffic, sumTraffic, type Traffic } from './traffic.js'
 import type { RequestHarm } from './types.js'
 
@@ -94,6 +94,7 @@ export class HarmTests {
     harmless: new SequentialTest(),
   }))
   #doubted: RequestHarm | undefined
+  /** True while the others warm up, unless the finding was `raised` before. */
   #awaitsOthers = false
 
   /** Earlier tests have pointed to the harm `doubted`. It stays doubtful until an interval speaks against it. */
@@ -109,7 +110,8 @@ export class HarmTests {
     const hasOthers = others.latest.requests > 0
     // A load balancer takes the traffic from replicas that fail, which does not clear them.
     if (hasOthers && samples.every(({ latest }) => latest.requests === 0)) return
-    this.#awaitsOthers = others.areWarmingUp === true
+    const { areWarmingUp = false } = others
+    this.#awaitsOthers = areWarmingUp && this.harm?.finding !== 'raised'
     for (const test of this.#tests) {
       const { badness, againstUsual, againstOthers } = measures[test.harm]
       const counted =
@@ -119,10 +121,11 @@ export class HarmTests {
       test.usual.add(evidence ?? fading)
       if (test.harm === this.#doubted && (evidence ?? fading) < 1) this.#doubted = undefined
       test.harmless.add(1 / (evidence ?? 1))
-      if (this.#awaitsOthers) continue
+      if (areWarmingUp) continue
       const alike = onLikeHosts(others.latest, others.usual, own.usual)
-      // That a host was worse than others must not count against a change once no others are left.
-      test.others.add(hasOthers ? (againstOthers(own.latest, alike) ?? fading) : 1 / evidenceMax)
+      if (hasOthers) test.others.add(againstOthers(own.latest, alike) ?? fading)
+      // That a host was worse than others must not count against a change once no others are left. Nor does their absence speak for it.
+      else test.others = new SequentialTest()
     }
   }
 

@@ -56,7 +56,7 @@ const requestFindings: Readonly<Partial<Record<VerdictKind, string>>> = {
   harmful: 'The replicas without it do better.',
   alike:
     'The replicas without it do no better, so it is not rolled back. Look at the services that they call, and whether the change overloads one.',
-  untested: 'No replica is left without it, so the cause is unknown.',
+  untested: 'No replica answers requests without it, so the cause is unknown.',
   comparing:
     'One replica is trying the earlier values. The change is rolled back only if that helps, and a restart does not.',
   cleared:

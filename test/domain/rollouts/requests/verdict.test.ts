@@ -299,6 +299,33 @@ await t.test('replicas that have just restarted are not said to do no better', a
   }
 })
 
+await t.test('replicas without requests are not said to do no better', async (t) => {
+  const { shop, world, bad, kindOf } = openShop(2)
+  world.fault = ({ number }) => (number === 1 ? { busier: 0 } : {})
+  const changeId = bad([0])
+  t.equal(shop.run(300), undefined)
+  t.equal(kindOf(changeId), 'untested')
+  world.fault = () => ({})
+  const kinds = new Set<string>()
+  for (let looks = 0; looks < 20 && shop.run(2) === undefined; looks++) kinds.add(kindOf(changeId))
+  t.notOk(kinds.has('alike'), 'nor once they have requests again')
+  t.equal(kindOf(changeId), 'harmful')
+})
+
+await t.test('a shared outage stays named while the other replica restarts', async (t) => {
+  const { shop, world, kindOf } = openShop(2)
+  const changeId = shop.change([0])
+  world.fault = () => broken
+  shop.run(120)
+  shop.change([1])
+  const kinds = new Set<string>()
+  for (let looks = 0; looks < 40; looks++) {
+    t.equal(shop.run(2), undefined)
+    kinds.add(kindOf(changeId))
+  }
+  t.strictSame([...kinds], ['alike'])
+})
+
 await t.test('a stage stays held while the rollback of another change is tried', async (t) => {
   const { shop, bad } = openShop()
   const changeId = bad([0])
