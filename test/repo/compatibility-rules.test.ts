@@ -51,6 +51,15 @@ await t.test('an exit code and a lost field differ without any assertion', async
   t.match(after({ rows: [{}] }), [{ text: 'get .result.rows.*.id' }])
 })
 
+await t.test('a field that is seen by chance may be missing, but only in its file', async (t) => {
+  const lostIn = (file: string, text: string): number =>
+    compareRuns([], [{ ...place, file, kind: 'fields', text }]).length
+  const file = 'test/system/process/exec.test.ts'
+  t.equal(lostIn(file, 'show .result.adoption.verdict\nshow .result.adoption.verdict.kind'), 0)
+  t.equal(lostIn(file, 'show .result.adoption.verdicts'), 1)
+  t.equal(lostIn(place.file, 'show .result.adoption.verdict'), 1)
+})
+
 await t.test('an entry excuses exactly its assertions, and only with the changelog', async (t) => {
   const failure: Finding = { ...place, kind: 'failure', text: 'should be equal' }
   const list = [{ file: place.file, tests: { 'it works': [7] }, corrected: 'now fails' }]

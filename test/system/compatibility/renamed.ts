@@ -54,7 +54,7 @@ export const repairs: typeof rewordings = [
   // `{{ if }}` is now false for these texts, so the file would be empty from the start, and never become so.
   ['hearing(standing("off"))', 'hearing(standing("on"))'],
   ['[batchOf("no"), batchOf(false)]', '[batchOf("yes"), batchOf(false)]'],
-  // A verdict comes up to half a second after the failure, so the release shows its fields only by chance. This build must.
+  // A verdict comes up to half a second after the failure. This build must show it.
   [
     'await reported(id, "the health check failed with exit code 1");',
     `await reported(id, "the health check failed with exit code 1"); await reported(id, '"verdict"');`,
@@ -75,6 +75,19 @@ export const repairs: typeof rewordings = [
     'if (read.value.paths.includes(pathOf(build))) await (done ??= happens(changeId));',
   ],
 ]
+
+/**
+ * Fields of `--json` that one test file sees only by chance, with all that they hold. Its changes are approved within
+ * milliseconds, so they race with the node's tick, its risk report and its verdict.
+ */
+export const seenByChance: Readonly<Record<string, readonly string[]>> = {
+  'test/system/process/exec.test.ts': [
+    'show .result.change.openDeadline',
+    'show .result.risk.report.basis.unevaluated',
+    'show .result.adoption.nextSteps',
+    'show .result.adoption.verdict',
+  ],
+}
 
 /** Commands that the last release lacks. Its tests that go through all commands run these too. */
 export const addedCommands: readonly string[] = ['federation follow']

@@ -1,4 +1,5 @@
 /** Holds what the release's tests have found against the list of known differences. */
+import { seenByChance } from './renamed.js'
 
 interface Place {
   /** The path in the release. */
@@ -51,8 +52,10 @@ export function compareRuns(own: readonly Finding[], released: readonly Finding[
     if (one.kind === 'exits' && before !== now)
       return failure(`The exit codes differ.\nrelease:    ${before}\nthis build: ${now}`)
     const printed = new Set(['', ...now.split('\n')])
-    const lost =
-      one.kind === 'fields' ? before.split('\n').filter((field) => !printed.has(field)) : []
+    const isLost = (field: string): boolean =>
+      !printed.has(field) &&
+      !seenByChance[one.file]?.some((top) => `${field}.`.startsWith(`${top}.`))
+    const lost = one.kind === 'fields' ? before.split('\n').filter(isLost) : []
     return lost.length > 0 ? failure(`--json has lost fields.\n${lost.join('\n')}`) : []
   })
 }
