@@ -3243,7 +3243,7 @@ type ServiceRequests struct {
 	Since uint64 `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"` // @omitEmpty
 	// The replicas that counted in the last interval.
 	ReplicasWith uint32 `protobuf:"varint,5,opt,name=replicas_with,json=replicasWith,proto3" json:"replicas_with,omitempty"`
-	// Only those that had requests. While all warm up, it stays as it was.
+	// Only those that had requests. While all warm up or are briefly idle, it stays as it was.
 	ReplicasWithout uint32 `protobuf:"varint,6,opt,name=replicas_without,json=replicasWithout,proto3" json:"replicas_without,omitempty"`
 	// The replicas with the change and those without it: since `since`, or else over the `intervals` since another change was last undone.
 	WithChange    *RequestSummary `protobuf:"bytes,7,opt,name=with_change,json=withChange,proto3" json:"with_change,omitempty"`          // @required

@@ -17,6 +17,7 @@ export const usualRequestsMin = 30
 /** With fewer requests in an interval, a stage of five minutes would often miss that one in twenty fails. */
 export const requestsPerIntervalMin = 20
 const intervalsKept = 90
+const idleIntervalsMax = 6
 
 export interface Groups {
   /** By the key that signs their reports. */
@@ -77,19 +78,27 @@ export class ChangeRequests {
       this.#pastOfOthers ??= sumTraffic(groups.without.map(({ past }) => past))
     const own = changed.flatMap(({ latest }) => latest ?? [])
     const others = groups.without.flatMap(({ latest }) => latest ?? [])
-    const areWarmingUp = others.length === 0 && groups.without.some((one) => one.isWarmingUp)
+    const serving = others.filter((one) => one.requests > 0).length
+    const areAwaited = serving === 0 && this.#willServeSoon(groups.without)
     this.#replicas.replicasWith = own.length
-    if (!areWarmingUp)
-      this.#replicas.replicasWithout = others.filter((one) => one.requests > 0).length
+    if (!areAwaited) this.#replicas.replicasWithout = serving
     if (own.length === 0) return
     const without = sumTraffic(others)
     this.#before = sumTraffic(changed.map((replica) => this.#pasts.get(replica) ?? noTraffic))
     if (this.#intervals.push({ at, with: sumTraffic(own), without }) > intervalsKept)
       this.#intervals.shift()
     const usual = this.#pastOfOthers ?? noTraffic
-    this.#test(groups.with, { latest: without, usual, areWarmingUp }, applied)
+    this.#test(groups.with, { latest: without, usual, areAwaited }, applied)
     this.#harmedSince = this.#harm && (this.#harmedSince ?? at - intervalMs)
     this.#harmedEarlier = this.#showedJustBefore(changed, without) ? changed : []
+  }
+
+  /** True if one of them warms up, or if they had requests in the last minute. Sparse traffic leaves intervals empty. */
+  #willServeSoon(others: readonly ReplicaTraffic[]): boolean {
+    const hadRequests = this.#intervals
+      .slice(-idleIntervalsMax)
+      .some((one) => one.without.requests > 0)
+    return others.some((one) => one.isWarmingUp || (hadRequests && one.latest !== undefined))
   }
 
   #showedJustBefore(changed: readonly ReplicaTraffic[], others: Traffic): boolean {

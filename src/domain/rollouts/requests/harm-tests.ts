@@ -21,8 +21,8 @@ export interface HarmSample {
 
 /** The replicas without the change. */
 export interface OthersSample extends HarmSample {
-  /** True if there are some, but all are left out as cold. They will count again soon. */
-  readonly areWarmingUp?: boolean
+  /** True if they have no requests that count, but probably will soon. */
+  readonly areAwaited?: boolean
 }
 
 export interface TestedHarm {
@@ -94,7 +94,7 @@ export class HarmTests {
     harmless: new SequentialTest(),
   }))
   #doubted: RequestHarm | undefined
-  /** True while the others warm up, unless the finding was `raised` before. */
+  /** True while the others are awaited, unless the finding was `raised` before. */
   #awaitsOthers = false
 
   /** Earlier tests have pointed to the harm `doubted`. It stays doubtful until an interval speaks against it. */
@@ -110,8 +110,8 @@ export class HarmTests {
     const hasOthers = others.latest.requests > 0
     // A load balancer takes the traffic from replicas that fail, which does not clear them.
     if (hasOthers && samples.every(({ latest }) => latest.requests === 0)) return
-    const { areWarmingUp = false } = others
-    this.#awaitsOthers = areWarmingUp && this.harm?.finding !== 'raised'
+    const { areAwaited = false } = others
+    this.#awaitsOthers = areAwaited && this.harm?.finding !== 'raised'
     for (const test of this.#tests) {
       const { badness, againstUsual, againstOthers } = measures[test.harm]
       const counted =
@@ -121,7 +121,7 @@ export class HarmTests {
       test.usual.add(evidence ?? fading)
       if (test.harm === this.#doubted && (evidence ?? fading) < 1) this.#doubted = undefined
       test.harmless.add(1 / (evidence ?? 1))
-      if (areWarmingUp) continue
+      if (areAwaited) continue
       const alike = onLikeHosts(others.latest, others.usual, own.usual)
       if (hasOthers) test.others.add(againstOthers(own.latest, alike) ?? fading)
       // That a host was worse than others must not count against a change once no others are left. Nor does their absence speak for it.

@@ -30,7 +30,7 @@ export interface ServiceRequests {
   readonly since?: Ms
   /** The replicas that counted in the last interval. */
   readonly replicasWith: number
-  /** Only those that had requests. While all warm up, it stays as it was. */
+  /** Only those that had requests. While all warm up or are briefly idle, it stays as it was. */
   readonly replicasWithout: number
   /** The two groups since `since`, or else over the `intervals` since another change was last undone. */
   readonly with: RequestSummary

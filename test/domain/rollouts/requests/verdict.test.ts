@@ -312,6 +312,16 @@ await t.test('replicas without requests are not said to do no better', async (t)
   t.equal(kindOf(changeId), 'harmful')
 })
 
+await t.test('a shared outage stays named if the other replica has few requests', async (t) => {
+  const { shop, world, kindOf } = openShop(2)
+  const changeId = shop.change([0])
+  world.fault = ({ number }) => ({ errorRate: 0.9, busier: number === 1 ? 0.005 : 1 })
+  shop.run(180)
+  const kinds = new Set<string>()
+  for (let looks = 0; looks < 30 && shop.run(10) === undefined; looks++) kinds.add(kindOf(changeId))
+  t.strictSame([...kinds], ['alike'])
+})
+
 await t.test('a shared outage stays named while the other replica restarts', async (t) => {
   const { shop, world, kindOf } = openShop(2)
   const changeId = shop.change([0])
