@@ -69,9 +69,9 @@ await t.test('a change waits, and three clicks approve it', async (t) => {
   await page.getByRole('heading', { name: 'Approved by' }).waitFor()
   await picture(page, 'example-active')
   t.equal((await countersign('get', '/prod/checkout/retries')).stdout, '3\n')
-  // Continuing as carol aborts a read of the change for bob.
+  // Continuing as carol loads the view again, which aborts its reads of the change for bob and of related changes.
   t.strictSame(
-    complaints.filter((text) => !/^failed: .*\/changes\/.*=bob$/.test(text)),
+    complaints.filter((text) => !/^failed: .*\/(changes\/.*=bob|related\?change=\w+)$/.test(text)),
     [],
   )
 
